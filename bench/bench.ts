@@ -29,6 +29,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   'api-upstream': async () => (await import('./api-upstream.js')).apiUpstream,
   checkout: async () => (await import('./checkout.js')).checkout,
   failover: async () => (await import('./failover.js')).failover,
+  machines: async () => (await import('./machines.js')).machines,
   elections: async () => (await import('./elections.js')).elections
 }
 /** Reports by itself, beside a peer of its own. */
@@ -44,7 +45,6 @@ const wanted = named.length > 0 ? named : usual
 const unknown = wanted.filter(name => name !== 'wire' && scenarios[name] === undefined)
 if (unknown.length > 0) throw new Error(`no scenario is called ${unknown.join(', ')}; there are wire, ${Object.keys(scenarios).join(', ')}`)
 
-let failed = 0
 for (const name of wanted) {
   if (name === 'wire') {
     if (existsSync(wire)) spawnSync(process.execPath, [wire], { stdio: 'inherit' })
@@ -59,8 +59,8 @@ for (const name of wanted) {
       figures.map(figure => resultOf(scenario, figure))
     )
   } catch (error) {
-    failed++
+    process.exitCode = 1
     console.error(`${scenario.name} was not measured:`, error)
   }
 }
-process.exit(failed === 0 ? 0 : 1)
+process.exit()

@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import { targetOf } from './api.js'
 import { ClusterProcess } from './cluster-process.js'
 import { type Answer, credentialsOf, HttpLoad } from './http-load.js'
-import { median } from './measure.js'
+import { inTurn, median, type Pair } from './measure.js'
 import type { Figure, Scenario } from './scenario.js'
 
 const rounds = 8
@@ -18,7 +18,6 @@ const listsPerTurn = 20
 const inFlight = 32
 const turnMsMax = 30_000
 
-type Pair<T> = readonly [ours: T, theirs: T]
 type Target = Awaited<ReturnType<typeof targetOf>>
 
 const verbs: Readonly<Record<string, { readonly count: number; ask(target: Target, n: number): Promise<Answer> }>> = {
@@ -46,13 +45,6 @@ export const checkout: Scenario = {
     }
     return [...turns].map(([name, pairs]) => figureOf(name, pairs))
   }
-}
-
-/** Who goes first changes with each turn. */
-async function inTurn<T, R>([ours, theirs]: Pair<T>, turn: number, act: (one: T) => Promise<R>): Promise<Pair<R>> {
-  if (turn % 2 === 0) return [await act(ours), await act(theirs)]
-  const first = await act(theirs)
-  return [await act(ours), first]
 }
 
 async function readyMs(start: () => Promise<ClusterProcess>): Promise<number> {

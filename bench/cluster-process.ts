@@ -17,16 +17,16 @@ const controlTimeoutMs = 15_000
 
 export class ClusterProcess {
   readonly kubeconfig: string
+  readonly dataDir: string
   /** From the start of the process to its word that the cluster is ready. */
   readonly readyMs: number
   readonly pid: number
   readonly #child: ChildProcess
-  readonly #dataDir: string
 
   private constructor(child: ChildProcess, kubeconfig: string, dataDir: string, readyMs: number) {
     this.#child = child
     this.kubeconfig = kubeconfig
-    this.#dataDir = dataDir
+    this.dataDir = dataDir
     this.readyMs = readyMs
     this.pid = child.pid as number
   }
@@ -72,13 +72,17 @@ export class ClusterProcess {
     return processorMs(this.pid)
   }
 
+  signal(signal: NodeJS.Signals): void {
+    this.#child.kill(signal)
+  }
+
   async stop(): Promise<void> {
     const ended = new Promise<void>(resolve => this.#child.once('exit', () => resolve()))
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), stopTimeoutMs)
     this.#child.kill('SIGTERM')
     await ended
     clearTimeout(timer)
-    fs.rmSync(this.#dataDir, { recursive: true, force: true })
+    fs.rmSync(this.dataDir, { recursive: true, force: true })
   }
 
   #control(method: string, params: unknown): Promise<unknown> {

@@ -42,6 +42,12 @@ export function credentialsOf(kubeconfig: string): Credentials {
   }
 }
 
+/** Throws unless it is a success. */
+export function answered(answer: Answer): Answer {
+  if (answer.status >= 300) throw new Error(`answered with ${answer.status}: ${answer.body}`)
+  return answer
+}
+
 export class HttpLoad {
   readonly credentials: Credentials
   readonly #sessions: ClientHttp2Session[] = []

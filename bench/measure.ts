@@ -32,6 +32,15 @@ export const quantile = (values: readonly number[], q: number): number => {
 
 export const median = (values: readonly number[]): number => quantile(values, 0.5)
 
+export type Pair<T> = readonly [ours: T, theirs: T]
+
+/** Who goes first changes with each turn. */
+export async function inTurn<T, R>([ours, theirs]: Pair<T>, turn: number, act: (one: T) => Promise<R>): Promise<Pair<R>> {
+  if (turn % 2 === 0) return [await act(ours), await act(theirs)]
+  const first = await act(theirs)
+  return [await act(ours), first]
+}
+
 /** Runs all comparisons, `rounds` times over, after one round that does not count. Ratios are medians of rounds. */
 export async function measure(comparisons: readonly Comparison[], rounds: number): Promise<Result[]> {
   const ours = comparisons.map((): number[] => [])

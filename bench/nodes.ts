@@ -38,17 +38,17 @@ export const nodes: Scenario = {
   }
 }
 
-async function deployed(cluster: ClusterProcess, replicas: number): Promise<Figure> {
+export async function deployed(cluster: ClusterProcess, replicas: number, name = 'web'): Promise<Figure> {
   const load = new HttpLoad(credentialsOf(cluster.kubeconfig), 1)
-  const labels = { app: 'web' }
+  const labels = { app: name }
   const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
   const [cpuMs, startMs] = [cluster.cpuMs(), performance.now()]
   try {
     const spec = { replicas, selector: { matchLabels: labels }, template }
-    const created = await load.request('POST', path, { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec })
+    const created = await load.request('POST', path, { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name }, spec })
     if (created.status !== 201) throw new Error(`not created: ${created.body}`)
     for (;;) {
-      const { status } = JSON.parse((await load.request('GET', `${path}/web`)).body.toString())
+      const { status } = JSON.parse((await load.request('GET', `${path}/${name}`)).body.toString())
       if (status?.readyReplicas === replicas) break
       if (performance.now() - startMs > timeoutMs) throw new Error(`not running after ${timeoutMs / 1000} s: ${JSON.stringify(status)}`)
       await sleep(pollMs)

@@ -14,6 +14,14 @@ export function processorMs(pid: number): number {
   }
 }
 
+/** Of those of its threads that have that name, since their start. Linux keeps 15 characters of a name. */
+export function threadMs(pid: number, name: string): number {
+  const read = (thread: string, file: string): string => fs.readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'utf8')
+  const named = fs.readdirSync(`/proc/${pid}/task`).filter(thread => read(thread, 'comm').trim() === name.slice(0, 15))
+  if (named.length === 0) throw new Error(`process ${pid} has no thread ${name}`)
+  return named.reduce((sum, thread) => sum + Number.parseInt(read(thread, 'schedstat'), 10) / 1e6, 0)
+}
+
 export function residentBytes(pid: number): number {
   const kibibytes = /VmRSS:\s+(\d+) kB/.exec(fs.readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]
   return Number(kibibytes) * 1024

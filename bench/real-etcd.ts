@@ -1,12 +1,12 @@
-// Real etcd: three members on loopback, as Debian packages them, with their data where ours is.
+// Real etcd: three members, or one, on loopback, as Debian packages them, with their data where ours is.
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { freePort } from '../lib/cluster/index.js'
+import { processorMs } from './processor.js'
 
-const members = 3
 const portFirst = 31_000
 const portSpan = 1_000
 const readyTimeoutMs = 20_000
@@ -27,7 +27,7 @@ export class RealEtcd {
   }
 
   /** Undefined: there is no etcd on the PATH. */
-  static async start(): Promise<RealEtcd | undefined> {
+  static async start(members = 3): Promise<RealEtcd | undefined> {
     if (spawnSync('etcd', ['--version']).status !== 0) return undefined
     const dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-etcd-'))
     const ports: number[] = []
@@ -59,6 +59,11 @@ export class RealEtcd {
       await etcd.stop()
       throw error
     }
+  }
+
+  /** Of all members, since their start. */
+  cpuMs(): number {
+    return this.#children.reduce((sum, { pid }) => sum + processorMs(pid as number), 0)
   }
 
   async stop(): Promise<void> {

@@ -51,8 +51,8 @@ export class Upstream {
     })
   }
 
-  /** Undefined: its programs are not on the PATH. */
-  static async start({ hasControllers = false } = {}): Promise<Upstream | undefined> {
+  /** Undefined: its programs are not on the PATH. With `etcdServers` it starts no etcd of its own. */
+  static async start({ hasControllers = false, etcdServers = '' } = {}): Promise<Upstream | undefined> {
     if (!isInstalled('etcd') || !isInstalled(upstreamServer)) return undefined
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-upstream-'))
     const ports: number[] = []
@@ -63,9 +63,10 @@ export class Upstream {
     const server = `https://127.0.0.1:${api}`
     const stdio: StdioOptions = ['ignore', 'ignore', fs.openSync(path.join(directory, logName), 'w')]
     const admission = hasControllers ? [] : ['--disable-admission-plugins=ServiceAccount'] // Only a controller makes accounts.
+    const etcd = etcdServers || `http://127.0.0.1:${client}`
     const upstream = new Upstream(directory, [
-      spawn('etcd', etcdOptions(directory, `http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`), { stdio: 'ignore' }),
-      spawn(upstreamServer, [...serverOptions(directory, pki, api, `http://127.0.0.1:${client}`), ...admission], { stdio })
+      ...(etcdServers === '' ? [spawn('etcd', etcdOptions(directory, etcd, `http://127.0.0.1:${peer}`), { stdio: 'ignore' })] : []),
+      spawn(upstreamServer, [...serverOptions(directory, pki, api, etcd), ...admission], { stdio })
     ])
     writeKubeconfig(upstream.kubeconfig, { cluster: 'upstream', user: 'admin', server, caPem: pki.caPem, client: pki.admin })
     try {
@@ -83,6 +84,10 @@ export class Upstream {
     return this.#children.reduce((sum, { pid, exitCode, signalCode }) => {
       return pid === undefined || exitCode !== null || signalCode !== null ? sum : sum + processorMs(pid)
     }, 0)
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    for (const child of this.#children) child.kill(signal)
   }
 
   /** Ends with the rest at the latest. */

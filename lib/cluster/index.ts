@@ -26,5 +26,5 @@ export { type ClaimedPort, canListen, claimFreePort, claimPort, freePort } from 
 export { ClusterRuntime, type RosterModule, runClusterWorker } from './host.js'
 export { outerUrl, processUrl, rosterUrl } from './modules.js'
 export { readKubeconfig, writeKubeconfig } from './pki/kubeconfig.js'
-export { certifyServer, ensurePki, type Pki } from './pki/pki.js'
+export { certifyClient, certifyServer, ensurePki, type Pki } from './pki/pki.js'
 export { refuseWindows } from './platform.js'

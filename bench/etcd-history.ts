@@ -1,0 +1,48 @@
+// Etcd's history: what was written between two revisions, read afterwards through its JSON gateway, so that measuring costs nothing meanwhile.
+
+import { createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
+
+export interface Written {
+  readonly key: string
+  /** Of key and value. */
+  readonly bytes: number
+}
+
+interface Event {
+  readonly kv: { readonly key: string; readonly value?: string; readonly mod_revision: string }
+}
+
+const timeoutMs = 120_000
+const nul = 'AA==' // As key and as end of a range: every key.
+
+const post = (url: string, body: object): Promise<Response> =>
+  fetch(url, { method: 'POST', body: JSON.stringify(body), signal: AbortSignal.timeout(timeoutMs) })
+
+export async function revisionOf(url: string): Promise<number> {
+  const { header } = (await (await post(`${url}/v3/kv/range`, { key: nul })).json()) as { header: { revision: string } }
+  return Number(header.revision)
+}
+
+/** After the revision `from`, up to and with `to`. */
+export async function writtenBetween(url: string, from: number, to: number): Promise<Written[]> {
+  const written: Written[] = []
+  if (to <= from) return written
+  const { body } = await post(`${url}/v3/watch`, { create_request: { key: nul, range_end: nul, start_revision: from + 1 } })
+  const input = Readable.from(body as AsyncIterable<Uint8Array>)
+  try {
+    for await (const line of createInterface(input)) {
+      const events: readonly Event[] = JSON.parse(line).result.events ?? []
+      for (const { kv } of events.filter(({ kv }) => Number(kv.mod_revision) <= to)) {
+        const key = Buffer.from(kv.key, 'base64').toString()
+        written.push({ key, bytes: key.length + Buffer.byteLength(kv.value ?? '', 'base64') })
+      }
+      if (Number(events.at(-1)?.kv.mod_revision) >= to) return written
+    }
+    throw new Error(`etcd ended the watch before revision ${to}`)
+  } finally {
+    input.destroy()
+  }
+}
+
+export const bytesOf = (written: readonly Written[]): number => written.reduce((sum, { bytes }) => sum + bytes, 0)

@@ -1,0 +1,71 @@
+// Imitated node: what an idle kubelet and its kube-proxy ask of the API, without either program, so that hundreds fit on one machine.
+//
+// It has a connection for each, a node's certificate, and nine of a real node's eleven watches: those of the config maps of kube-proxy's pod
+// need that pod. It speaks JSON where they speak protobuf.
+
+import { certifyClient, type Pki } from '../lib/cluster/index.js'
+import { type Answer, answered, HttpLoad, type Watchers } from './http-load.js'
+
+const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
+
+const kubeletWatches = (name: string): string[] => [
+  `/api/v1/pods?fieldSelector=spec.nodeName%3D${name}`,
+  `/api/v1/nodes?fieldSelector=metadata.name%3D${name}`,
+  '/api/v1/services?fieldSelector=spec.clusterIP!%3DNone',
+  '/apis/storage.k8s.io/v1/csidrivers?',
+  '/apis/node.k8s.io/v1/runtimeclasses?'
+]
+const proxyWatches = (name: string): string[] => [
+  '/api/v1/services?labelSelector=!service.kubernetes.io/service-proxy-name',
+  `/api/v1/nodes?fieldSelector=metadata.name%3D${name}`,
+  '/apis/networking.k8s.io/v1/servicecidrs?'
+]
+const slicesWatch = '/apis/discovery.k8s.io/v1/endpointslices?labelSelector=!service.kubernetes.io/headless'
+
+export class ImitatedNode {
+  readonly #name: string
+  readonly #kubelet: HttpLoad
+  readonly #proxy: HttpLoad
+  #slices: Watchers | undefined
+  #lease = { spec: {} }
+
+  constructor(name: string, server: string, pki: Pki) {
+    const connect = (user: string, groups: readonly string[]): HttpLoad => {
+      const { certPem: cert, keyPem: key } = certifyClient(pki, { user, groups }, Date.now())
+      return new HttpLoad({ server, ca: pki.caPem, cert, key }, 1)
+    }
+    this.#name = name
+    this.#kubelet = connect(`system:node:${name}`, ['system:nodes'])
+    this.#proxy = connect('system:kube-proxy', [])
+  }
+
+  /** How many events of EndpointSlices its kube-proxy has had. */
+  get sliceEvents(): number {
+    return this.#slices?.lines ?? 0
+  }
+
+  async register(): Promise<void> {
+    const name = this.#name
+    const status = { conditions: [{ type: 'Ready', status: 'True' }] }
+    answered(await this.#kubelet.request('POST', '/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name }, status }))
+    const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec: { holderIdentity: name } }
+    this.#lease = JSON.parse(answered(await this.#kubelet.request('POST', leases, lease)).body.toString())
+    await Promise.all([
+      ...kubeletWatches(name).map(path => this.#kubelet.watch(1, `${path}&watch=1`)),
+      ...proxyWatches(name).map(path => this.#proxy.watch(1, `${path}&watch=1`))
+    ])
+    this.#slices = await this.#proxy.watch(1, `${slicesWatch}&watch=1`)
+  }
+
+  async renew(): Promise<Answer> {
+    const spec = { ...this.#lease.spec, leaseDurationSeconds: 40, renewTime: new Date().toISOString().replace('Z', '000Z') }
+    const answer = answered(await this.#kubelet.request('PUT', `${leases}/${this.#name}`, { ...this.#lease, spec }))
+    this.#lease = JSON.parse(answer.body.toString())
+    return answer
+  }
+
+  close(): void {
+    this.#kubelet.close()
+    this.#proxy.close()
+  }
+}

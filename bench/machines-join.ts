@@ -1,0 +1,109 @@
+// Joining: how long a real node and a further kabuki take, and what the real node asks of the cluster, by the audit log.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ControlPlane, type Lab, type Machine, type Member, nodeRepository } from '../build/lab/index.js'
+import { bytesOf, revisionOf, writtenBetween } from './etcd-history.js'
+import { clientOf, readUntil } from './lab-client.js'
+import { median } from './measure.js'
+import type { Figure } from './scenario.js'
+
+const furtherKabukis = 3
+const settleMs = 2_000
+/** Two renewals of a kubelet's Lease, which come a little more than ten seconds apart. */
+const idleMs = 20_400
+const auditLog = 'audit.log'
+const policy = {
+  apiVersion: 'audit.k8s.io/v1',
+  kind: 'Policy',
+  omitStages: ['RequestReceived'],
+  rules: [
+    { level: 'Metadata', users: ['system:node:far-1', 'system:serviceaccount:kube-system:kube-proxy'] },
+    { level: 'Metadata', userGroups: ['system:bootstrappers'] }
+  ]
+}
+
+interface Audited {
+  readonly auditID: string
+  readonly stage: string
+  readonly verb: string
+  readonly objectRef?: { readonly resource: string }
+}
+
+interface Conditioned {
+  readonly status: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] }
+}
+
+const isReady = ({ status }: Conditioned): boolean => status.conditions?.some(one => one.type === 'Ready' && one.status === 'True') === true
+
+export async function measureJoins(lab: Lab): Promise<Figure[]> {
+  const node = await lab.node('far-1')
+  const policyFile = path.join(node.directory, 'policy.json') // Every machine sees the host's files.
+  fs.writeFileSync(policyFile, JSON.stringify(policy))
+  const words = ['--audit-policy-file', policyFile, '--audit-log-path', auditLog, '--audit-log-mode', 'blocking']
+  const plane = await ControlPlane.start(lab, { skewsMs: [0], words })
+  const first = plane.members[0] as Member
+  const load = clientOf(first)
+  const line = await first.machine.run(plane.command(first, 'node', 'join-command', '--image-repository', nodeRepository))
+  const startMs = performance.now()
+  const [readyMs] = await Promise.all([readUntil(load, `/api/v1/nodes/${node.name}`, isReady), node.run(line)])
+  const proxies = `/api/v1/namespaces/kube-system/pods?fieldSelector=spec.nodeName%3D${node.name}`
+  await readUntil<{ items: Conditioned[] }>(load, proxies, ({ items }) => items.some(isReady))
+  const furtherMs = await furtherKabukiMs(lab, plane, first)
+  // The last thing that a new kubelet reports, half a minute after its start.
+  await readUntil<{ status: { images?: unknown[] } }>(load, `/api/v1/nodes/${node.name}`, ({ status }) => status.images !== undefined)
+  load.close()
+  return [
+    { name: 'a real node joins, from the printed line to Ready', unit: 's', value: (readyMs - startMs) / 1e3 },
+    { name: 'a further kabuki joins, until its three nodes are Ready', unit: 's', value: furtherMs / 1e3 },
+    ...(await costsOf(node, first, plane.etcdUrls[0] as string))
+  ]
+}
+
+async function furtherKabukiMs(lab: Lab, plane: ControlPlane, first: Member): Promise<number> {
+  const keys = path.join(first.machine.directory, 'handed-over')
+  await first.machine.run(plane.command(first, 'member', 'keys', keys))
+  const tookMs: number[] = []
+  for (let count = 1; count <= furtherKabukis; count++) {
+    const machine = await lab.machine(`further-${count}`)
+    const startMs = performance.now()
+    await plane.startKabuki({ machine, dataDir: path.join(machine.directory, 'data'), url: '', skewMs: 0 }, '--member-keys', keys)
+    tookMs.push(performance.now() - startMs)
+  }
+  return median(tookMs)
+}
+
+async function costsOf(node: Machine, member: Member, etcdUrl: string): Promise<Figure[]> {
+  const audited = (): Audited[] =>
+    (fs.readFileSync(path.join(member.machine.directory, auditLog), 'utf8').match(/.+\n/g) ?? []).map(line => JSON.parse(line))
+  await sleep(settleMs)
+  const [joining, from] = [audited(), await revisionOf(etcdUrl)]
+  await sleep(idleMs)
+  const [all, to] = [audited(), await revisionOf(etcdUrl)]
+  const written = (await writtenBetween(etcdUrl, from, to)).filter(({ key }) => key.includes(node.name))
+  const idle = all.slice(joining.length).filter(({ stage }) => stage === 'ResponseComplete')
+  const watches = all.filter(one => one.stage === 'ResponseStarted' && all.findLast(({ auditID }) => auditID === one.auditID) === one)
+  const perMinute = 60_000 / idleMs
+  return [
+    { name: 'a real node: requests to join', unit: 'requests', value: new Set(joining.map(({ auditID }) => auditID)).size },
+    { name: 'a real node: connections', unit: 'open', value: connectionsOf(node, Number(new URL(member.url).port)) },
+    { name: 'a real node: watches', unit: 'open', value: watches.length, also: tally(watches) },
+    { name: 'a real node: requests when idle', unit: 'per minute', value: idle.length * perMinute, also: tally(idle) },
+    { name: 'a real node: writes to etcd when idle', unit: 'per minute', value: written.length * perMinute },
+    { name: 'a real node: bytes to etcd when idle', unit: 'per minute', value: bytesOf(written) * perMinute }
+  ]
+}
+
+function tally(events: readonly Audited[]): Record<string, number> {
+  const counts: Record<string, number> = {}
+  for (const name of events.map(({ verb, objectRef }) => `${verb} ${objectRef?.resource ?? 'other'}`))
+    counts[name] = (counts[name] ?? 0) + 1
+  return counts
+}
+
+/** Established ones, to that port of any address. */
+function connectionsOf({ pid }: Machine, port: number): number {
+  const established = new RegExp(`:${port.toString(16).padStart(4, '0')} 01 `, 'gi')
+  return fs.readFileSync(`/proc/${pid}/net/tcp`, 'utf8').match(established)?.length ?? 0
+}

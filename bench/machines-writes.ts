@@ -1,0 +1,124 @@
+// Writes on etcd: kabuki and a kube-apiserver on the same three members, each below a prefix of its own, in short turns.
+//
+// Whoever has no turn is stopped by a signal, and catches up before its next. On an etcd older than 3.4.31 kabuki watches every key, so
+// it would otherwise work in the peer's turns too, on the peer's cores.
+
+import { withCluster } from './cluster-process.js'
+import { type Answer, credentialsOf, HttpLoad } from './http-load.js'
+import { inTurn, median, type Pair } from './measure.js'
+import { configMap, createNamespace } from './objects.js'
+import { RealEtcd } from './real-etcd.js'
+import type { Figure } from './scenario.js'
+import { Upstream } from './upstream.js'
+
+const turns = 5
+/** V8 compiles our code meanwhile. */
+const turnsUncounted = 3
+const turnMsMax = 60_000
+
+interface Server {
+  readonly kubeconfig: string
+  cpuMs(): number
+  signal(signal: NodeJS.Signals): void
+}
+
+interface Contender {
+  readonly server: Server
+  readonly load: HttpLoad
+  /** The path of its config maps. */
+  readonly base: string
+}
+
+interface Write {
+  readonly name: string
+  readonly inFlight: number
+  readonly perTurn: number
+  ask(contender: Contender, n: number): Promise<Answer>
+}
+
+interface Turn {
+  readonly perSecond: number
+  readonly serverUs: number
+  readonly etcdUs: number
+}
+
+/** Patches and deletes are of what the first one has made. */
+export const writes: readonly Write[] = [
+  { name: 'creates, 32 in flight', inFlight: 32, perTurn: 400, ask: ({ load, base }, n) => load.request('POST', base, configMap(n)) },
+  {
+    name: 'merge patches, 32 in flight',
+    inFlight: 32,
+    perTurn: 400,
+    ask: ({ load, base }, n) => load.request('PATCH', `${base}/cm-${n}`, { data: { patched: 'yes' } }, 'application/merge-patch+json')
+  },
+  { name: 'deletes, 32 in flight', inFlight: 32, perTurn: 400, ask: ({ load, base }, n) => load.request('DELETE', `${base}/cm-${n}`) },
+  {
+    name: 'creates, 1 in flight',
+    inFlight: 1,
+    perTurn: 100,
+    ask: ({ load, base }, n) => load.request('POST', base, configMap(n, `single-${n}`))
+  }
+]
+
+export async function measureWrites(): Promise<Figure[]> {
+  const etcd = await RealEtcd.start()
+  if (etcd === undefined) throw new Error('not on the PATH: etcd')
+  const etcdServers = etcd.endpoints.map(endpoint => `http://${endpoint}`).join(',')
+  let upstream: Upstream | undefined
+  try {
+    const theirs = await Upstream.start({ etcdServers })
+    if (theirs === undefined) throw new Error('not on the PATH: kube-apiserver')
+    upstream = theirs
+    return await withCluster(['--etcd-servers', etcdServers, '--etcd-prefix', '/kabuki', '--nodes', '0'], ours =>
+      compare([ours, theirs], etcd)
+    )
+  } finally {
+    await upstream?.stop()
+    await etcd.stop()
+  }
+}
+
+async function compare(servers: Pair<Server>, etcd: RealEtcd): Promise<Figure[]> {
+  const contenders = await inTurn(servers, 0, async server => {
+    const load = new HttpLoad(credentialsOf(server.kubeconfig))
+    return { server, load, base: await createNamespace(load, 'load') }
+  })
+  const played = writes.map((): Pair<Turn>[] => [])
+  try {
+    for (const server of servers) server.signal('SIGSTOP')
+    for (let turn = 0; turn < turnsUncounted + turns; turn++)
+      for (const [at, write] of writes.entries()) {
+        const pair = await inTurn(contenders, turn, contender => play(contender, write, turn, etcd))
+        if (turn >= turnsUncounted) played[at]?.push(pair)
+      }
+  } finally {
+    for (const { server, load } of contenders) {
+      server.signal('SIGCONT')
+      load.close()
+    }
+  }
+  return writes.flatMap(({ name }, at) => figuresOf(name, played[at] ?? []))
+}
+
+async function play(contender: Contender, { name, inFlight, perTurn, ask }: Write, turn: number, etcd: RealEtcd): Promise<Turn> {
+  const { server, load, base } = contender
+  server.signal('SIGCONT')
+  await load.request('GET', `${base}?limit=1`) // A consistent list waits until the server's cache has caught up.
+  const [serverMs, etcdMs] = [server.cpuMs(), etcd.cpuMs()]
+  const { perSecond, done, failed } = await load.pump(inFlight, turnMsMax, n => ask(contender, turn * perTurn + n), perTurn)
+  if (failed > 0 || done < perTurn) throw new Error(`${done - failed} of ${perTurn} succeeded: ${name}`)
+  server.signal('SIGSTOP')
+  return { perSecond, serverUs: ((server.cpuMs() - serverMs) / done) * 1e3, etcdUs: ((etcd.cpuMs() - etcdMs) / done) * 1e3 }
+}
+
+/** The peer's rate is put so that the printed ratio is the median of the turns' ratios. Processor time is counted in ticks: so a mean. */
+function figuresOf(name: string, pairs: readonly Pair<Turn>[]): Figure[] {
+  const value = median(pairs.map(([ours]) => ours.perSecond))
+  const ratio = median(pairs.map(([ours, theirs]) => ours.perSecond / theirs.perSecond))
+  const mean = (side: 0 | 1, of: 'serverUs' | 'etcdUs'): number => pairs.reduce((sum, pair) => sum + pair[side][of], 0) / pairs.length
+  const also = { etcdUs: mean(0, 'etcdUs'), peersEtcdUs: mean(1, 'etcdUs') }
+  return [
+    { name, unit: 'per s', value, peer: value / ratio },
+    { name: `${name}: processor of the server`, unit: 'µs a write', value: mean(0, 'serverUs'), peer: mean(1, 'serverUs'), also }
+  ]
+}
