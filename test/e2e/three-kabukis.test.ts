@@ -119,7 +119,7 @@ t.test('a pod reaches the API through its Service, on whichever machine', { time
 t.test('Actors are those of the member that is asked', { timeout }, async t => {
   const actors = '/apis/kabuki.dev/v1/actors'
   const { metadata, items } = await must(members[1], 'GET', actors)
-  t.same(new Set(items.map(({ status }: any) => status.machine)), new Set(['m1-control-0', 'm1-worker-1', 'root']))
+  t.strictSame(new Set(items.map(({ status }: any) => status.machine)), new Set(['m1-control-0', 'm1-worker-1', 'root']))
   const lines: string[] = []
   const watching = clients
     .get(members[2])
@@ -134,7 +134,7 @@ t.test('nothing is given away twice, and a quota holds, when all are asked at on
     const one = (at: number) =>
       ask(members[at % 3] as Member, 'POST', `${space}/services`, { metadata: { name: prefix + at }, spec: spec(at) })
     const results = await Promise.all(Array.from({ length: count }, (_, at) => one(at)))
-    t.same(
+    t.strictSame(
       results.flatMap(result => (result.ok || [403, 422].includes(result.error.code) ? [] : result.error.message)),
       []
     )
@@ -146,7 +146,7 @@ t.test('nothing is given away twice, and a quota holds, when all are asked at on
   for (const member of members)
     await until(t, 'the quota counts', async () => (await must(member, 'GET', `${space}/resourcequotas/few`)).status.used.services === '2')
   const made = await create(24, () => ({ type: 'NodePort', ports: [{ port: 80 }] }), 'any-')
-  t.same([made.length, new Set(made.map(({ spec }) => spec.ports[0].nodePort)).size], [12, 12])
+  t.strictSame([made.length, new Set(made.map(({ spec }) => spec.ports[0].nodePort)).size], [12, 12])
   await must(members[2], 'DELETE', space)
 })
 
@@ -257,9 +257,9 @@ t.test('the checkers pass, no acknowledged write is lost, and nobody acted witho
   t.strictSame(await round.verdict(), [])
   const answered = round.recorder.operations.filter(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed')
   t.ok(answered.length > 100 && acknowledged.length > 20, `of ${answered.length} answers, and ${acknowledged.length} entries`)
-  for (const member of members) t.same(await lostAt(member), [], `${member.machine.name} has every entry`)
+  for (const member of members) t.strictSame(await lostAt(member), [], `${member.machine.name} has every entry`)
   const acts = members.flatMap(actsOf)
-  t.same(withoutLease(acts), [], `of ${acts.length} writes of schedulers and controllers`)
+  t.strictSame(withoutLease(acts), [], `of ${acts.length} writes of schedulers and controllers`)
   for (const role of roles) {
     const actors = new Set(acts.filter(act => act.role === role && !act.isOfLease).map(({ member }) => member))
     t.ok(actors.size > 1, `${actors.size} members have acted as ${role}`)
@@ -269,10 +269,10 @@ t.test('the checkers pass, no acknowledged write is lost, and nobody acted witho
 t.test('each of these verdicts can fail', { timeout }, async t => {
   const name = acknowledged[0] as string
   await members[0].machine.run(['etcdctl', '--endpoints', plane.etcdUrls.join(), 'del', `/registry/configmaps/default/${name}`])
-  t.same(await lostAt(members[1]), [name], 'an entry that etcd has lost')
+  t.strictSame(await lostAt(members[1]), [name], 'an entry that etcd has lost')
   const acts = members.flatMap(actsOf)
   const stray = { ...(acts.findLast(({ isOfLease }) => !isOfLease) as (typeof acts)[number]), member: 'another' }
-  t.same(withoutLease([...acts, stray]), [stray], 'a write of a member that does not lead')
+  t.strictSame(withoutLease([...acts, stray]), [stray], 'a write of a member that does not lead')
   for (const { watches } of round.recorder.sessions) for (const { events } of watches) events.splice(1, 1)
   t.match(
     checkApi(round.recorder, true)

@@ -115,14 +115,14 @@ t.test('a server that is cut off from the store is not ready, ends its watches, 
   })
   servers.pass(100)
   servers.link('cut', 1)
-  t.same(probes(), [200, 500, 500])
+  t.strictSame(probes(), [200, 500, 500])
   t.match(servers.ask(1, 'GET', '/readyz?verbose').body, '[-]etcd failed')
   servers.pass(18_000)
   t.equal(watching.value, 'end')
   t.equal(servers.endpoints(), '1,3 at 6443')
   servers.link('heal', 1)
   servers.pass(7_000)
-  t.same(probes(), [200, 200, 200])
+  t.strictSame(probes(), [200, 200, 200])
   t.equal(servers.endpoints(1), '1,2,3 at 6443')
 })
 
@@ -133,9 +133,9 @@ t.test('an Event lives for an hour, whatever the clocks say', async t => {
   const involvedObject = { kind: 'Pod', namespace: 'default', name: 'p' }
   for (const index of [1, 2]) servers.ask(index, 'POST', events, { metadata: { name: `by-${index}` }, involvedObject })
   servers.pass(hourMs - 60_000)
-  t.same(names(), ['by-1', 'by-2'])
+  t.strictSame(names(), ['by-1', 'by-2'])
   servers.pass(180_000)
-  t.same(names(), [])
+  t.strictSame(names(), [])
 })
 
 t.test('a token of a server whose clock is ahead is good at once', async t => {
@@ -152,7 +152,7 @@ t.test('a scheduler is healthy while its Lease changes, whatever time that names
   servers.ask(0, 'POST', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases', { metadata: { name: 'kube-scheduler' }, spec })
   const health = (): string[] =>
     [1, 2].map(index => servers.ask(index, 'GET', '/api/v1/componentstatuses/scheduler').body.conditions[0].status)
-  t.same(health(), ['True', 'True'])
+  t.strictSame(health(), ['True', 'True'])
   servers.pass(20_000)
-  t.same(health(), ['False', 'False'])
+  t.strictSame(health(), ['False', 'False'])
 })

@@ -41,13 +41,13 @@ t.test('each tells its own network of policies, whether it leads or not, and aft
     world.run(world.nowMs + 1_000)
     return ['a/fabric', 'b/fabric'].map(fabric => told.has(fabric))
   }
-  t.same(hearsOfPolicy('one'), [true, true])
+  t.strictSame(hearsOfPolicy('one'), [true, true])
   t.notOk(world.lives('b/serviceaccount-controller'), 'the others run only where it leads')
 
   inject(world, { fault: 'pauseActor', actor: 'control-0/controller-manager' })
   cluster.until('the other leads', () => holderOf(cluster) === 'b/controller-manager')
   inject(world, { fault: 'resumeActor', actor: 'control-0/controller-manager' })
-  t.same(hearsOfPolicy('two'), [true, true])
+  t.strictSame(hearsOfPolicy('two'), [true, true])
   inject(world, { fault: 'crashActor', actor: 'b/controller-manager' })
   cluster.until('the first leads again', () => holderOf(cluster) === 'control-0/controller-manager')
 })
