@@ -70,7 +70,7 @@ program
 
 defineStore(program.command('store').description('the store of a cluster: its members, backups, and new clusters from backups'))
 
-const node = program.command('node').description('add nodes to a running cluster, or remove them')
+const node = program.command('node').description('add nodes to a running cluster, let real machines join it, or remove them')
 if (isCalled('node')) (await import('./commands/node/definition.js')).define(node)
 
 const member = program

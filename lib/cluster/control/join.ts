@@ -62,6 +62,7 @@ interface Nodes {
 const infoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info'
 const mapsPath = '/api/v1/namespaces/kube-system/configmaps'
 const proxyPath = '/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy'
+const dnsPath = '/api/v1/namespaces/kube-system/services/kube-dns'
 const failed = 'no token was made'
 const signTimeoutMs = 10_000
 const taintTimeoutMs = 60_000
@@ -89,6 +90,8 @@ export async function joinCommand(cluster: Cluster, { ttlMs, imageRepository }: 
     warnings.push('nobody has signed cluster-info with the token, and kubeadm waits for that: is the controller bootstrap-signer running?')
   if (cluster.shape.settings.authentication?.anonymity?.isAllowed === false)
     warnings.push('anonymous requests are off, so kubeadm cannot read cluster-info: give it a --discovery-file instead of the hash')
+  if ((await read(cluster, dnsPath)) === undefined)
+    warnings.push('the cluster has no DNS, which only nodes with stand-ins serve: `kubeadm init phase addon coredns` installs upstream’s')
   const token = `${id}.${secret}`
   const command = `kubeadm join ${new URL(server).hostname}:${new URL(server).port || 443} --token ${token} --discovery-token-ca-cert-hash sha256:${hash}`
   return { command, token, expires, ...(image !== undefined && { kubeProxyImage: image }), tainted, routes, warnings }

@@ -60,7 +60,8 @@ class VolumeProvisioner {
     const fault = faultOf(claim) ?? (chosen !== undefined && this.#isReal(chosen) ? realNodeFault(chosen) : undefined)
     const node = fault === undefined ? (chosen ?? (yield* this.#anyNode())) : undefined
     if (node === undefined) {
-      const why = fault ?? 'no node takes pods'
+      const why =
+        fault ?? (this.#scope.options.isAdvertised === true ? "none of kabuki's own nodes is without a taint" : 'no node takes pods')
       const message = `failed to provision volume with StorageClass "${itsClass.metadata.name}": ${why}`
       this.#recorder.event(claim, 'Warning', 'ProvisioningFailed', message)
       return fault === undefined ? 'retry' : 'done'
