@@ -1,6 +1,7 @@
 // Machine: another computer for a test or benchmark, made of namespaces: its own network, processes, mounts and host name.
 //
-// It sees the host's files, but has an /etc and a home of its own. Settings of the whole kernel are read-only on it.
+// It sees the host's files, but has a home of its own, and keeps what it writes to /etc and /usr to itself.
+// Settings of the whole kernel are read-only on it.
 // Guarantee: when this process ends, however, all on the machine ends, and its cgroups and files are removed.
 
 import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process'
@@ -65,7 +66,7 @@ mount -t proc proc /proc
 echo ${name} >/proc/sys/kernel/hostname
 mount --bind /proc/sys /proc/sys; mount --bind /proc/sys/net /proc/sys/net; mount -o remount,bind,ro /proc/sys
 overlay() { mkdir -p .upper$1 .work$1; mount -t overlay -o "lowerdir=$1,upperdir=$HOME/.upper$1,workdir=$HOME/.work$1" overlay $1; }
-overlay /etc
+overlay /etc; overlay /usr
 rm -f /etc/hosts /etc/resolv.conf
 printf '127.0.0.1 localhost\\n${address} ${name}\\n' >/etc/hosts; echo nameserver 127.0.0.1 >/etc/resolv.conf
 mkdir -p tmp; echo 0 >/proc/sys/net/ipv4/ip_forward

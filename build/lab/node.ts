@@ -110,7 +110,7 @@ export function nodeEquipment(): Equipment {
   }
   const boot = `mount -t sysfs -o ro sysfs /sys; mount -t tmpfs tmpfs /sys/fs/cgroup
 ${all.map(({ folder, options }) => `mkdir ${folder}; mount ${options} cgroup ${folder}`).join('\n')}
-overlay /usr; mkdir -p lib log /etc/kubernetes/manifests; cat /proc/sys/kernel/random/uuid | tr -d - >.id; cp --remove-destination .id /etc/machine-id
+mkdir -p lib log /etc/kubernetes/manifests; cat /proc/sys/kernel/random/uuid | tr -d - >.id; cp --remove-destination .id /etc/machine-id
 mount --bind lib /var/lib; mount --bind log /var/log; mount --bind . "$HOME"; cd "$HOME"; mount -t tmpfs tmpfs /run; mkdir -p /run/lab/bin /run/lab/kubelet
 for setting in ${kernelSettings}; do
   file=/run/lab/$(basename "\${setting%=*}"); echo "\${setting#*=}" >"$file"; mount --bind "$file" "/proc/sys/\${setting%=*}"

@@ -1,6 +1,6 @@
 // Real nodes: upstream's kubelet, kube-proxy and containerd join a kabuki by the printed line, on machines of a lab.
 //
-// `ONLY=exec,top` chooses the parts whose titles have one of these texts. The nodes join in any case.
+// `ONLY=exec,top` chooses the parts whose titles have one of these texts. The nodes join in any case. `WAIT_S=30` gives up on a wait sooner.
 
 import t, { type Test } from 'tap'
 import { Lab, rerunInOwnNetwork } from '../../build/lab/index.js'
@@ -112,9 +112,10 @@ async function spread(): Promise<any[]> {
   await site.until('no node is tainted', async () =>
     (await site.get('nodes', first.name, second.name)).items.every(({ spec }: any) => !spec.taints)
   )
-  await site.web()
-  await site.kubectl('delete', 'pods', '-l', 'app=web')
-  return site.ready('web', 2, pods => !allOn(first.name)(pods) && !allOn(second.name)(pods))
+  await site.kubectl('delete', 'deployment', 'web', '--ignore-not-found', '--cascade=foreground')
+  const pods = await site.web()
+  if (pods[0].spec.nodeName === pods[1].spec.nodeName) throw new Error('both pods are on one node')
+  return pods
 }
 
 part('a node is cut off, its pods are made elsewhere, and it comes back', async t => {
@@ -141,6 +142,7 @@ part('node remove drains and removes a node, and it can join again', async t => 
   await site.ready('web', 2, allOn(first.name))
   t.equal(await site.kubectl('get', 'nodes', '-o', 'name'), 'node/far-1\nnode/worker-1\n')
 
+  // kubeadm leaves the CNI's files and links to the administrator.
   await second.run(`kubeadm reset --force; ip link delete cni0; rm -f /run/cni/*; ${await site.joinLine()}`)
   t.ok(await site.nodeBecomes(second.name, 'Ready'))
 })
@@ -149,9 +151,13 @@ part('upstream’s scheduler and controller manager take the place of kabuki’s
   await site.up('--schedulers', '0', '--controller-managers', '0')
   await site.kubectl('cordon', second.name)
   await site.kubectl('delete', 'deployment', 'web', '--ignore-not-found', '--wait=false')
-  const flags = [`--kubeconfig=${site.kubeconfig}`, '--secure-port=0']
   const before = (await site.get('pods', '-l', 'app=web')).items.map(({ metadata }: any) => metadata.name)
-  for (const program of ['kube-scheduler', 'kube-controller-manager']) plane.start([program, ...flags])
+  // Under their own users, as docs/machines.md starts them.
+  const lines = [
+    'kube-scheduler --kubeconfig scheduler.conf --secure-port 0',
+    'kube-controller-manager --kubeconfig controller-manager.conf --secure-port 0 --use-service-account-credentials --root-ca-file pki/ca.crt'
+  ]
+  for (const line of lines) plane.start(['sh', '-c', `cd ${site.dataDir}; exec ${line}`])
   await site.until('they collect the pods', async () => (await site.get('pods', '-l', 'app=web')).items.length === 0)
   t.ok((await site.web()).every(({ metadata }) => !before.includes(metadata.name)))
   for (const lease of ['kube-scheduler', 'kube-controller-manager'])

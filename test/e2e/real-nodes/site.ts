@@ -148,6 +148,7 @@ export class Site {
       'web',
       { image: nodeImage('nginx'), readinessProbe: { httpGet: { port: 80 }, periodSeconds: 2, timeoutSeconds: 10 } },
       {
+        terminationGracePeriodSeconds: 30, // With none, a pod is deleted before its container ends.
         affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] } },
         tolerations: [{ key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 1 }]
       }

@@ -36,8 +36,8 @@ export async function bothWays(t: Test, site: Site): Promise<void> {
   const [box, web, [own], [shell]] = [await site.box(), await site.web(), await site.ready('own'), await site.ready('shell')]
   const from = (name: string, line: string): Promise<string> => site.kubectl('exec', name, '--', 'sh', '-c', line)
   const gets = async (name: string, line: string, wanted: RegExp): Promise<void> => {
-    const ask = async () => t.match(await from(name, line), wanted, `${name}: ${line}`) || true
-    await site.until(`${name}: ${line}`, ask)
+    const what = `${name}: ${line}`
+    t.match(await site.until(what, () => from(name, line)), wanted, what)
   }
   const get = (host: string): string => `timeout 5 wget -qO- http://${host}/`
   const apiAddress = (await site.get('service', 'kubernetes')).spec.clusterIP

@@ -31,6 +31,9 @@ export async function exec(t: Test, site: Site): Promise<void> {
     const ran = await site.tryKubectl(['exec', '-v=6', '-i', 'box', '--', 'sh', '-c', script], { env, input: 'x'.repeat(300_000) })
     t.match(ran, { status: 3, stdout: /^300000\n$/, stderr: /aside\n/ }, `${by}: input to its end, both outputs and the status`)
     t.notMatch(ran.stderr, /fallback/, `${by}: it is spoken at once`)
+    // The kubelet hangs up right after the status, which a relay may lose in a race.
+    const brief = `for i in $(seq 20); do ${site.kubectlWords('exec', 'box', '--', 'echo', 'brief').join(' ')}; done`
+    t.equal(await site.plane.run(brief, { env }), 'brief\n'.repeat(20), `${by}: brief commands`)
     const line = site.kubectlWords('exec', '-it', 'box', '--', 'tty').join(' ')
     t.match(await site.plane.run(['script', '-qec', line, '/dev/null'], { env }), /\/dev\/pts\/\d/, `${by}: a terminal`)
   }
