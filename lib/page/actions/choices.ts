@@ -79,7 +79,7 @@ export function choicesFor(subject: Subject, manner: Manner): Choice[] {
 export function apiLinkChoice({ target, isHindered }: Subject): Choice | undefined {
   if (isOwnNodeName(target)) return undefined
   return isHindered
-    ? { title: 'Heal its link', hint: 'It reaches the API as usual.', fault: { action: 'heal', targets: [target] }, isHarm: false }
+    ? { title: 'Heal its link', hint: 'It will reach the API again.', fault: { action: 'heal', targets: [target] }, isHarm: false }
     : {
         title: 'Cut from the API',
         hint: 'It and the API hear nothing of each other, until you heal it. Its pods go on.',
