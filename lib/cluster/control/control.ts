@@ -86,21 +86,25 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
     case 'clock':
       return moveClock(cluster, params as ClockParams)
     case 'ready':
-      await cluster.ready()
-      return {
-        pid: clusterPid(),
-        member: cluster.member,
-        api: cluster.apiUrl,
-        advertised: cluster.advertisedUrl,
-        page: cluster.pageUrl,
-        kubeconfig: cluster.kubeconfig,
-        etcd: cluster.etcdUrls
-      }
+      return whenReady(cluster)
     case 'down':
       setImmediate(() => void cluster.stop())
       return { pid: clusterPid() }
     default:
       return answerAboutMachines(cluster, method, params)
+  }
+}
+
+async function whenReady(cluster: Cluster): Promise<unknown> {
+  await cluster.ready()
+  return {
+    pid: clusterPid(),
+    member: cluster.member,
+    api: cluster.apiUrl,
+    advertised: cluster.advertisedUrl,
+    page: cluster.pageUrl,
+    kubeconfig: cluster.kubeconfig,
+    etcd: cluster.etcdUrls
   }
 }
 

@@ -2,11 +2,11 @@
 
 import * as fs from 'node:fs'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'
-import type { Node } from '../../kubernetes/kinds/index.js'
 import {
   hasNoNameServer,
   lowPortsCommand,
   type NetworkStatus,
+  type RoutedNode,
   routeCommands,
   routedMachines,
   routedRanges
@@ -56,7 +56,7 @@ export async function joiningRoutes(cluster: Cluster): Promise<{ readonly here: 
 async function machinesOf(cluster: Cluster) {
   const network = networkOf(cluster, await cluster.membership?.list())
   if (network === undefined) throw new Error('this cluster is on one machine and needs no routes: start it with --advertise-address')
-  const { status, body } = await askApi<{ items: Node[] }>(cluster, 'GET', '/api/v1/nodes')
+  const { status, body } = await askApi<{ items: RoutedNode[] }>(cluster, 'GET', '/api/v1/nodes')
   if (status !== 200) throw new Error(`the nodes cannot be read: ${body.message}`)
   return { network, all: routedMachines(network, body.items ?? []) }
 }
