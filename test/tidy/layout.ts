@@ -134,13 +134,13 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: ['lib/runtime/std', ...of('kubernetes', 'gates names object usage cel')],
     packages: ['re2js']
   },
+  'lib/kubernetes/network': { imports: ports },
   'lib/kubernetes/health': {
     imports: [...base, ...of('kubernetes', 'names object')],
     types: ['lib/runtime/trace', 'lib/kubernetes/network']
   },
   'lib/kubernetes/volumes': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
   'lib/kubernetes/devices': { imports: of('kubernetes', 'object cel'), types: ['lib/kubernetes/kinds'] },
-  'lib/kubernetes/network': { imports: ports },
   'lib/kubernetes/network/ingress-router/node': { imports: [...realPorts, 'lib/kubernetes/network'], node: true },
   'lib/kubernetes/client': { imports: [...base, ...api] },
   'lib/kubernetes/apiserver': {

@@ -81,8 +81,6 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       return (await import('./probe.js')).probeService(cluster, params as Probe)
     case 'emptyWrite':
       return (await import('./empty-write.js')).sendEmptyWrite(cluster)
-    case 'route':
-      return explainRoute(cluster, params as { readonly target: string })
     case 'clock':
       return moveClock(cluster, params as ClockParams)
     case 'ready':
@@ -133,6 +131,8 @@ function answerAboutMachines(cluster: Cluster, method: string, params: unknown):
       return cluster.inTurn(async () => (await import('./drain.js')).drainNode(cluster, params as DrainParams))
     case 'joinCommand':
       return cluster.inTurn(async () => (await import('./join.js')).joinCommand(cluster, params as JoinParams))
+    case 'route':
+      return explainRoute(cluster, params as { readonly target: string })
     case 'routes':
       return routesOf(cluster, params as { readonly machine?: string })
     case 'addProgram':
