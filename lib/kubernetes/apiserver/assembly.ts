@@ -77,17 +77,8 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
 
   const virtuals = virtualsOf(isPlain, controlSocket !== undefined)
   const own = { controlSocket, keyedQueue, schemas: schemas.schemas, ownWatches: { count: 0 } }
-  const virtual: VirtualContext = {
-    ...reader,
-    ...own,
-    kubeletClient,
-    joins,
-    resources: virtuals,
-    decoders,
-    authorization,
-    authentication,
-    authenticator
-  }
+  const scraping = { ...reader, kubeletClient, joins }
+  const virtual: VirtualContext = { ...scraping, ...own, resources: virtuals, decoders, authorization, authentication, authenticator }
   const aggregation: Aggregating = { ...reader, kubeletClient, frontProxy, remotes: new Remotes(cache, catalogue, virtuals) }
   const monitoring: Monitoring = { ...storage, metrics, flowControl, audit }
   const paths: PathContext = { discovery: { ...aggregation, virtuals }, monitoring, authentication }
