@@ -81,7 +81,7 @@ export async function partsOf(
     ...providedBy(ground, options, credentials, token),
     clusterId: facts.id,
     knownMembers: stored.knownMembers,
-    ...(membership && { member: membership.number }),
+    ...(membership && { member: membership.number, startId: membership.startId }),
     routed: addresses.routed,
     isAdvertised: addresses.isAdvertised,
     ...(runc !== undefined && { runc })
@@ -110,7 +110,6 @@ function providedBy({ dataDir, port, pagePort, addresses }: Ground, options: Clu
     manyLoopbacks: addresses.loopback === 'many',
     hasThreads: true as const,
     hasOneClock: true,
-    startId: crypto.randomUUID().slice(0, 8),
     ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),
     apiPort: port,
     controlSocket: controlSocketPath(dataDir),

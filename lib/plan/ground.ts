@@ -17,8 +17,8 @@ export interface ClusterGround extends AddressGround {
   readonly manyLoopbacks: boolean
   /** All machines go by one clock, as in one process: then a leader may count on time. */
   readonly hasOneClock?: boolean
-  /** Tells this run of the process from every other, also from one with a copy of its data. */
-  readonly startId?: string
+  /** Tells this process from every other that could run at the same time, also from one with a copy of its data. */
+  readonly startId?: string | undefined
   readonly apiHost?: string // Default: 127.0.0.1.
   readonly apiPort: number
   readonly tls: { readonly certPem: string; readonly keyPem: string; readonly clientCaPem: string }

@@ -12,7 +12,7 @@ import { type ClusterFacts, readFacts, writeFacts } from '../data-dir.js'
 import type { Credentials } from '../pki/credentials.js'
 import { candidateOf, type Start, settingsOf } from './candidate.js'
 import { EtcdClient } from './etcd-client.js'
-import { authorityIn, keepKeys, keptKeys, keyDigest, type MemberKeys, readKeys } from './keys.js'
+import { authorityIn, digestOf, keepKeys, keptKeys, keyDigest, type MemberKeys, readKeys } from './keys.js'
 import { ownPresence, type Presence } from './presence.js'
 import { type Admitted, admit, type ClusterRecord, clockWasMoved, othersOf, recordFormat, titleOf } from './record.js'
 import { leaseSeconds, type Reading, Register } from './register.js'
@@ -70,6 +70,15 @@ export class Membership {
 
   get keys(): MemberKeys | undefined {
     return this.#start.keys
+  }
+
+  /**
+   * For its identities in Leases. It stays while machine and data directory do, which one process at a time can have: so a start after a crash
+   * does not wait for its own Leases. Undefined: the cluster has one member.
+   */
+  get startId(): string | undefined {
+    const { machine, directory } = ownPresence(this.#dataDir)
+    return this.keys && digestOf(`${machine} ${directory}`).slice(0, 8)
   }
 
   /** Takes a number, and answers the facts of the directory with that in them. Throws an Error that says what to do. */
