@@ -159,15 +159,17 @@ export class Cluster {
     let ground: Ground | undefined
     let cluster: Cluster | undefined
     try {
-      if (shape.etcd !== undefined && options.isUnrecorded !== true)
-        membership = await (await import('./members/membership.js')).Membership.apply(shape.etcd, shape, options, stopping.signal)
       ground = await claimGround({
         dataDir: options.dataDir,
         port: options.port ?? portDefault,
         isPortFixed: options.isPortFixed === true,
         pagePort: options.pagePort,
         etcdPorts: etcdPortsOf(shape),
-        answer: request => answerEarly(request, made, stop)
+        answer: request => answerEarly(request, made, stop),
+        async beforeWriting() {
+          if (shape.etcd === undefined || options.isUnrecorded === true) return
+          membership = await (await import('./members/membership.js')).Membership.apply(shape.etcd, shape, options, stopping.signal)
+        }
       })
       cluster = new Cluster(await partsOf(ground, membership?.shape ?? shape, options, stopping.signal, membership), stopping)
       exists(cluster)

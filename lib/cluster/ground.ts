@@ -24,6 +24,8 @@ export interface GroundOptions {
   readonly etcdPorts: readonly number[] // Clients of etcd are told where to look for it: no other ports will do.
   /** What the control socket answers, from the moment the directory is claimed. */
   answer(request: ControlRequest): Promise<unknown>
+  /** Called once the directory is claimed, and before anything is written in it. If it throws, a directory that was made for it goes again. */
+  beforeWriting(): Promise<void>
 }
 
 type Release = () => unknown
@@ -52,7 +54,9 @@ export async function claimGround(options: GroundOptions): Promise<Ground> {
     held.push(() => janitor?.dismiss())
     if (temporary !== undefined) held.push(() => temporary.remove())
     const dataDir = temporary?.path ?? (options.dataDir as string)
+    if (!fs.existsSync(dataDir)) held.push(() => fs.promises.rmdir(dataDir).catch(() => undefined)) // Only if it is empty.
     held.push(await holdDataDir(dataDir, options.answer))
+    await options.beforeWriting()
     if (hasOwnNetwork()) janitor = await janitorOf(path.resolve(dataDir), temporary !== undefined)
     held.push(() => janitor?.tidy())
     const addresses = await claimAddresses({ dataDir, startAt: Math.random() })

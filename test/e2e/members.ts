@@ -67,10 +67,13 @@ class Site {
 function filesIn(directory: string): string[] | undefined {
   if (!fs.existsSync(directory)) return undefined
   const files = fs.readdirSync(directory, { recursive: true, encoding: 'utf8' }).map(name => path.join(directory, name))
-  return files.map(file => `${file} ${fs.statSync(file).isFile() && createHash('sha256').update(fs.readFileSync(file)).digest('hex')}`)
+  return files
+    .filter(file => fs.statSync(file).isFile())
+    .map(file => `${file} ${createHash('sha256').update(fs.readFileSync(file)).digest('hex')}`)
 }
 
-const copy = (from: string, to: string): void => fs.cpSync(from, to, { recursive: true, filter: file => !fs.lstatSync(file).isSocket() })
+const copy = (from: string, to: string): void =>
+  fs.cpSync(from, to, { recursive: true, filter: file => !path.basename(file).startsWith('control.') })
 const nodesOf = async (cluster: TestCluster): Promise<string[]> =>
   (await cluster.get('nodes')).items.map(({ metadata }: { metadata: { name: string } }) => metadata.name)
 const numberOf = async (cluster: TestCluster) => (await cluster.status()).members?.find(({ isSelf }) => isSelf)?.number
@@ -101,17 +104,17 @@ export async function severalMembers(t: Test, url: string): Promise<void> {
   copy(second.dataDir, site.path('copy'))
   await Promise.all([
     site.refuses(/member 1 on .* runs already, from a copy of this data directory/, 'copy', ...services),
-    site.refuses(/has another authority/, 'new', ...services),
+    site.refuses(/has another authority/, 'stranger', ...services),
     site.refuses(
       /--service-cluster-ip-range: the cluster has 10.96.0.0\/16, this kabuki 10.97/,
-      'new',
+      'range',
       ...joining,
       services[0] as string,
       '10.97.0.0/16'
     ),
-    site.refuses(/could not read each other's secrets/, 'new', ...joining, ...encryption(site.path('other'), 'b')),
-    site.refuses(/no cluster is kept there/, 'new', ...joining, '--etcd-prefix', '/typo'),
-    site.refuses(/does not hold the keys of a cluster/, 'new', '--member-keys', first.kubeconfig)
+    site.refuses(/could not read each other's secrets/, 'encrypted', ...joining, ...encryption(site.path('other'), 'b')),
+    site.refuses(/no cluster is kept there/, 'typo', ...joining, '--etcd-prefix', '/typo'),
+    site.refuses(/does not hold the keys of a cluster/, 'no-keys', '--member-keys', first.kubeconfig)
   ])
   t.match((await second.kabuki('clock', 'advance', '1m')).stderr, /this cluster has 3 members: each goes by the clock of its machine/)
   t.match((await first.kabuki('member', 'remove', '2')).stderr, /member 2 on .* runs: stop it first/)
@@ -148,13 +151,13 @@ async function isOneCluster(t: Test, first: TestCluster, second: TestCluster, to
 
 export async function oneMember(t: Test, url: string): Promise<void> {
   const site = new Site(t, url, '/one', portStart + 80)
-  const first = await site.up('a', '--nodes', '0', ...services)
+  const first = await site.up('a', '--nodes', '0')
   await first.kubectlOk('create', 'configmap', 'kept')
   await first.kabukiOk('clock', 'advance', '1s')
   t.match((await first.kabuki('member', 'keys', site.path('keys'))).stderr, /cannot have a second member: its clock was moved/)
   t.notOk(fs.existsSync(site.path('keys')))
   await first.end('SIGKILL')
-  const second = await site.up('b', '--nodes', '0', ...services)
+  const second = await site.up('b', '--nodes', '0')
   t.match(await second.kubectlOk('get', 'configmaps'), 'kept', 'a lost data directory')
 
   // As after a long pause, or a cut.
@@ -167,6 +170,6 @@ export async function oneMember(t: Test, url: string): Promise<void> {
   await site.etcd('put', 'cluster', JSON.stringify({ format: 2 }))
   await site.refuses(/has format 2, and this kabuki reads format 1/, 'a')
   await site.etcd('deleterange', 'cluster')
-  const third = await site.up('a', '--nodes', '0', ...services)
+  const third = await site.up('a', '--nodes', '0')
   t.match(await third.kubectlOk('get', 'configmaps'), 'kept', 'a prefix without a record')
 }

@@ -1,7 +1,7 @@
 // Starting: many clusters at once, one that is interrupted or read only in part, and what it prints to be typed next.
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { chmodSync, existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
@@ -76,23 +76,27 @@ t.test('three at once on one directory: one runs, the others say so', { timeout:
 })
 
 t.test('interrupted while it starts, it ends and leaves nothing', { timeout: 300_000 }, async t => {
-  const temporary = t.testdir()
+  const top = t.testdir({ temporary: {} })
+  const temporary = path.join(top, 'temporary')
   const directories = (): string[] => readdirSync(temporary)
+  const down = () => runNode([command, 'down', '--data-dir', path.join(temporary, directories()[0] as string)])
+  const providers = [{ kms: { apiVersion: 'v2', name: 'absent', endpoint: `unix://${top}/absent.sock` } }]
+  const head = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' }
+  writeFileSync(path.join(top, 'kms'), JSON.stringify({ ...head, resources: [{ resources: ['*.*'], providers }] }))
+  const withoutKeys = ['--nodes', '0', '--stores', '1', '--encryption-provider-config', path.join(top, 'kms')]
   const stops: [how: string, code: number, when: string, stop: (one: Up) => unknown][] = [
     ['Ctrl-C at its first word', 130, 'certificates ready', one => one.process.kill('SIGINT')],
     ['Ctrl-C', 130, 'machines started', one => one.process.kill('SIGINT')],
     ['SIGTERM', 143, 'machines started', one => one.process.kill('SIGTERM')],
     ['Ctrl-C twice', 130, 'machines started', one => one.process.kill('SIGINT') && one.process.kill('SIGINT')],
-    [
-      'kabuki down',
-      1,
-      'certificates ready',
-      () => runNode([command, 'down', '--data-dir', path.join(temporary, directories()[0] as string)])
-    ]
+    ['kabuki down', 1, 'certificates ready', down],
+    ['Ctrl-C before etcd answers', 130, 'waiting for etcd', one => one.process.kill('SIGINT')],
+    ['kabuki down before etcd answers', 1, 'waiting for etcd', down]
   ]
   for (const [how, code, when, stop] of stops) {
-    // It never becomes ready: this etcd does not answer.
-    const args = ['--ephemeral', '--port', String(portStart), '--etcd-servers', 'http://127.0.0.1:1']
+    // It never becomes ready: neither this etcd nor that key service answers.
+    const obstacle = when === 'waiting for etcd' ? ['--etcd-servers', 'http://127.0.0.1:1'] : withoutKeys
+    const args = ['--ephemeral', '--port', String(portStart), ...obstacle]
     const one = up(args, { TMPDIR: temporary })
     await until(when, async () => one.said().includes(when))
     await stop(one)

@@ -29,6 +29,7 @@ export class EtcdClient {
   readonly #descriptor: Descriptor = descriptorOf(readResource('etcd.json'))
   readonly #codec = new Codec(this.#descriptor, { isKey })
   #at = 0
+  #isOpen = false
 
   constructor({ servers, prefix, tls }: EtcdStorageArgs) {
     const channels = channelsOf({ endpoints: servers, ...(tls && { tls }) })
@@ -38,18 +39,21 @@ export class EtcdClient {
   }
 
   /** Waits for a member that may be used, as long as a storage would. Throws an Error that says what to do. */
-  async open(signal: AbortSignal): Promise<void> {
-    for (const startedMs = performance.now(); ; await sleep(retryMs, undefined, { signal })) {
+  async open(signal: AbortSignal, tell?: (step: string) => void): Promise<void> {
+    signal.addEventListener('abort', () => this.#isOpen || this.close())
+    for (let startedMs = performance.now(), tries = 0; ; await sleep(retryMs, undefined, { signal })) {
       const troubles: Trouble[] = []
       for (const [at, [endpoint, channel]] of this.#channels.entries()) {
         const trouble = await this.#troubleOf(endpoint, channel)
         this.#at = at
+        this.#isOpen = trouble === undefined
         if (trouble === undefined) return
         signal.throwIfAborted()
         troubles.push(trouble)
       }
       if (troubles.every(({ kind }) => performance.now() - startedMs >= startPatienceMs[kind]))
         throw new Error(troubles.map(({ problem }) => problem).join('; '))
+      if (tries++ === 0) tell?.('waiting for etcd')
     }
   }
 

@@ -1,4 +1,4 @@
-// Membership: the place of this kabuki in a cluster on a real etcd, from before its data directory is touched until it stops.
+// Membership: the place of this kabuki in a cluster on a real etcd, from before its data directory is written until it stops.
 //
 // Guarantee: a start that is refused by the record as it stood has written nothing. No two processes hold one number; one that was cut off or
 // stood still, and finds its number taken or itself removed, is told so within a beat of reaching etcd again.
@@ -59,7 +59,7 @@ export class Membership {
     const membership = new Membership(etcd, shape, options)
     signal.addEventListener('abort', () => membership.#ending.abort())
     try {
-      await membership.#etcd.open(signal)
+      await membership.#etcd.open(signal, options.onProgress)
       await membership.#retried(() => membership.#admitted())
       return membership
     } catch (error) {

@@ -28,7 +28,7 @@ export function ownPresence(dataDir: string | undefined): Presence {
   }
 }
 
-/** False: it may run. One process at a time has a data directory, and `own` has it, or will be refused for that. */
+/** False: it may run. One process at a time has a data directory, and `own` has it. */
 export function hasEnded(other: Presence, own: Presence): boolean {
   if (other.machine !== own.machine) return false
   if (other.directory === own.directory && own.directory !== '') return true
@@ -45,6 +45,6 @@ function known(read: () => string): string {
   try {
     return read()
   } catch {
-    return '' // Not Linux, or the directory is not there yet.
+    return '' // Not Linux, or a temporary directory that is not known yet.
   }
 }
