@@ -65,7 +65,7 @@ async function program(): Promise<Command> {
     caught = this
     return this
   }
-  process.argv = [...argv, 'chaos', 'run', 'node', 'sim', 'explore'] // These load their flags only when they are named.
+  process.argv = [...argv, 'chaos', 'run', 'node', 'member', 'sim', 'explore'] // These load their flags only when they are named.
   await import('../../bin/kabuki.js')
   Command.prototype.parseAsync = parseAsync
   process.argv = argv
