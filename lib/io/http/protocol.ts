@@ -25,7 +25,7 @@ export interface HttpProtocol extends HttpStreamsProtocol, ListeningProtocol<Htt
   end(streams: { readonly ids: readonly number[] }): void
   abort(streams: { readonly ids: readonly number[] }): void
   /** The client of that request has proved who he is: its connection is no longer a stranger's. */
-  vouch(request: { readonly id: number }): void
+  authenticated(request: { readonly id: number }): void
   /** Resets the TCP connection on which that request came, with all other requests on it. */
   resetConnection(request: { readonly id: number }): void
 }
@@ -35,7 +35,7 @@ export interface HttpListenOptions extends ServerOptions {
   readonly bodyBytesMax: number
   /** A request without a body may ask to go on in another protocol: its owner answers it, or takes its streams. Default: such a wish is overheard. */
   readonly upgrades?: true
-  /** Connections from other machines have tight limits (node/strangers.ts) until a client certificate is accepted, or the owner sends `vouch`. */
+  /** Connections from other machines have tight limits (node/strangers.ts) until a client certificate is accepted, or the owner sends `authenticated`. */
   readonly awaitsProof?: true
 }
 
@@ -69,7 +69,7 @@ export interface HttpRequest extends HeaderFields {
   readonly proxy?: string
   /** It showed a certificate that none of the listener's authorities signed, or whose time is over. */
   readonly refusedCertificate?: boolean
-  /** Nobody has vouched for its connection yet (`awaitsProof`). */
+  /** Nobody has authenticated on its connection yet (`awaitsProof`). */
   readonly isOfStranger?: true
   readonly remoteAddress: string
   readonly remotePort?: number

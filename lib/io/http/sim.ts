@@ -20,7 +20,7 @@ export function httpPortOf(): Actor<HttpProtocol, void, null> {
       write: nobody,
       end: nobody,
       abort: nobody,
-      vouch: nobody,
+      authenticated: nobody,
       resetConnection: nobody,
       relay: absent,
       converse: absent,

@@ -15,7 +15,7 @@ import { type Bytes, Parts, pieceBytesMax } from './parts.js'
 export interface ExchangeEvents {
   /** Resets the connection. False: there is none any more. */
   reset?(): boolean
-  vouch?(): void
+  authenticated?(): void
   complete(exchange: Exchange, body: Uint8Array, fault: 'too large' | undefined): void
   closed(exchange: Exchange): void
 }
@@ -82,8 +82,8 @@ export abstract class Exchange implements Guest {
   abstract get bufferedBytes(): number
   abstract onDrained(drained: () => void): void
 
-  vouch(): void {
-    this.#events.vouch?.()
+  authenticated(): void {
+    this.#events.authenticated?.()
   }
 
   resetConnection(): void {

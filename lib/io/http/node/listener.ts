@@ -11,10 +11,10 @@ import { acceptedBy, closed, opened } from '../../network/index.js'
 import type { HttpListenOptions, HttpRequest } from '../index.js'
 import { BodyQueue } from './body-queue.js'
 import { isIssuedBy } from './certificate-chain.js'
+import { ConnectionLimiter, clientAt } from './connection-limiter.js'
 import { type BodyBudget, type Exchange, type ExchangeEvents, Http1Exchange } from './exchange.js'
 import { Http2Connection, type Http2Host } from './http2/connection.js'
 import { IdleGc } from './idle-gc.js'
-import { clientAt, Porter } from './porter.js'
 import { UpgradeExchange } from './streams/upgrade-exchange.js'
 import { offeringRequest } from './upgrade-offer.js'
 
@@ -75,7 +75,7 @@ export class HttpListener {
   readonly #bodies: BodyBudget = { leftBytes: bodiesBytesMax, queue: new BodyQueue(largeBodiesBytesMax), idleGc: this.#idleGc }
   readonly #peers = new WeakMap<object, Peer>()
   readonly #sweep: NodeJS.Timeout
-  readonly #porter: Porter | undefined
+  readonly #limiter: ConnectionLimiter | undefined
 
   constructor(options: HttpListenOptions, events: ListenerEvents) {
     this.#options = options
@@ -83,7 +83,7 @@ export class HttpListener {
     this.server = options.tls === undefined ? createServer({ IncomingMessage: offeringRequest() }) : secureServer(options.tls)
     this.#sockets = acceptedBy(this.server)
     const { nameOf, isGuest } = events
-    this.#porter = options.awaitsProof && isGuest && new Porter(this.server, nameOf, isGuest)
+    this.#limiter = options.awaitsProof && isGuest && new ConnectionLimiter(this.server, nameOf, isGuest)
     this.#prepare()
     this.#sweep = setInterval(() => {
       this.#endSlow()
@@ -101,7 +101,7 @@ export class HttpListener {
   close(): void {
     closed(this)
     clearInterval(this.#sweep)
-    this.#porter?.close()
+    this.#limiter?.close()
     this.server.close()
     // GOAWAY tells a client which requests it may send again. These connections end by themselves, when that has left.
     for (const connection of this.#http2Connections.keys()) connection.close()
@@ -121,7 +121,7 @@ export class HttpListener {
     const [http1] = server.listeners('secureConnection') as ((socket: TLSSocket) => void)[]
     server.removeAllListeners('secureConnection')
     server.on('secureConnection', (socket: TLSSocket) => {
-      if (socket.authorized) this.#porter?.vouch(socket)
+      if (socket.authorized) this.#limiter?.authenticated(socket)
       if (socket.alpnProtocol === 'h2') this.#http2(socket)
       else http1?.call(server, socket)
       this.#events.secured?.(socket, this.#peer(socket).client?.commonName)
@@ -181,11 +181,11 @@ export class HttpListener {
   }
 
   #bodiesOf(socket: Socket): BodyBudget {
-    return this.#porter?.bodiesOf(socket) ?? this.#bodies
+    return this.#limiter?.bodiesOf(socket) ?? this.#bodies
   }
 
   #began(exchange: Exchange, socket: Socket): void {
-    this.#porter?.began(socket, exchange.asked)
+    this.#limiter?.began(socket, exchange.asked)
     if (!exchange.complete && !exchange.closed) this.#incomplete.add(exchange)
   }
 
@@ -193,11 +193,11 @@ export class HttpListener {
     return {
       // Only the socket below TLS can send a reset.
       reset: () => [...this.#sockets].find(below => clientAt(below) === clientAt(socket))?.resetAndDestroy() !== undefined,
-      vouch: () => this.#porter?.vouch(socket),
+      authenticated: () => this.#limiter?.authenticated(socket),
       complete: (exchange, body, fault) => {
         this.#incomplete.delete(exchange)
         const request = requestOf(exchange, body, fault, peer())
-        this.#events.request(exchange, this.#porter?.isStranger(socket) === true ? { ...request, isOfStranger: true } : request)
+        this.#events.request(exchange, this.#limiter?.isStranger(socket) === true ? { ...request, isOfStranger: true } : request)
       },
       closed: exchange => {
         peer().exchanges--

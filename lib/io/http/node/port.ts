@@ -98,7 +98,7 @@ export const http =
         abort(_ctx, state, { ids }) {
           for (const id of ids) take(state, id)?.abort()
         },
-        vouch: (_ctx, state, { id }) => state.exchanges.get(id)?.vouch(),
+        authenticated: (_ctx, state, { id }) => state.exchanges.get(id)?.authenticated(),
         resetConnection: (_ctx, state, { id }) => take(state, id)?.resetConnection(),
         began(ctx, state, { exchange, request }) {
           if (exchange.closed) return

@@ -4,6 +4,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { TooManyRequests } from '../flowcontrol/too-many-requests.js'
 import { type Answer, deliver, errorReply, respond } from '../request/replies.js'
 import { audit } from './audit.js'
+import { authenticatedConnections } from './authenticated-connections.js'
 import { authentication } from './authentication.js'
 import { authorization } from './authorization.js'
 import { dispatch } from './dispatch.js'
@@ -15,7 +16,6 @@ import { metrics } from './metrics.js'
 import { readiness } from './readiness.js'
 import { requestInfo } from './request-info.js'
 import { routing } from './routing.js'
-import { vouching } from './vouching.js'
 
 const clients = ['http', 'message', 'watch'] as const
 const all = [...clients, 'loopback'] as const
@@ -24,7 +24,7 @@ const all = [...clients, 'loopback'] as const
 export const filters = [
   [readiness, ['http']],
   [authentication, all], // 1. Authenticate.
-  [vouching, ['http']],
+  [authenticatedConnections, ['http']],
   [audit, clients],
   [impersonation, ['http']],
   [requestInfo, all],

@@ -44,7 +44,7 @@ export class KubeletServer {
     const [path = ''] = request.path.split('?', 1)
     const person = yield* this.#access.personOf(request)
     if (person === undefined) return refused(401, 'Unauthorized')
-    if (request.isOfStranger === true) this.#surroundings.ctx.tell(this.#surroundings.http, 'vouch', { id: request.id })
+    if (request.isOfStranger === true) this.#surroundings.ctx.tell(this.#surroundings.http, 'authenticated', { id: request.id })
     const refusal = yield* this.#access.refusal(person, request.method, path)
     if (refusal !== undefined) return refused(403, refusal)
     const found = routeOf(path)

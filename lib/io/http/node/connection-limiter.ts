@@ -1,4 +1,4 @@
-// Porter: applies the limits of strangers (strangers.ts) to the sockets of one listener. Clients on this machine pass it unseen.
+// Connection limiter: applies the limits of strangers (strangers.ts) to the sockets of one listener. Clients on this machine pass it unseen.
 
 import type { Server, Socket } from 'node:net'
 import type { Asked, BodyBudget } from './exchange.js'
@@ -15,7 +15,7 @@ const strangers = new Strangers()
 /** Their bodies neither take the room of others' nor wait in line before them. */
 const bodies: BodyBudget = { leftBytes: 2 * strangerLimits.bytesMax }
 
-export class Porter {
+export class ConnectionLimiter {
   /** The sockets below TLS, by the address and port of their client. */
   readonly #guests = new Map<string, Socket>()
   readonly #timer: NodeJS.Timeout
@@ -55,7 +55,7 @@ export class Porter {
     )
   }
 
-  vouch(socket: Socket): void {
+  authenticated(socket: Socket): void {
     const below = this.#strangerAt(socket)
     if (below !== undefined) strangers.proved(below)
   }
