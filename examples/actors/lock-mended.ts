@@ -3,16 +3,16 @@
 import { type Actor, defineSystem, refuse, start } from 'kabuki/actors'
 import system, { type Counter, counter } from './lock.js'
 
-const fenced: Actor<Counter, void, { value: number; writes: number; token: number }> = {
-  init: () => ({ value: 0, writes: 0, token: 0 }),
+const fenced: Actor<Counter, void, { value: number; writes: number; fence: number }> = {
+  init: () => ({ value: 0, writes: 0, fence: 0 }),
   on: {
     read(ctx, state, body) {
-      if (body.token < state.token) return refuse('stale token')
-      state.token = body.token // From now on no earlier holder can change what this one has read.
+      if (body.fence < state.fence) return refuse('stale token')
+      state.fence = body.fence // From now on no earlier holder can change what this one has read.
       return counter.on.read(ctx, state, body)
     },
     write(ctx, state, body) {
-      if (body.token < state.token) return refuse('stale token')
+      if (body.fence < state.fence) return refuse('stale token')
       return counter.on.write(ctx, state, body)
     }
   }

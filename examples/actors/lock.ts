@@ -9,23 +9,23 @@ const leaseMs = 300
 const workMs = 200
 const timeoutMs = 200
 
-// The lock is given for a while only, so that a dead worker does not keep it for ever. Each grant has the next number: its token.
+// The lock is given for a while only, so that a dead worker does not keep it for ever. Each grant has the next number, `fence`: its token.
 
 interface Lock {
   acquire(): number
-  release(body: { token: number }): void
+  release(body: { fence: number }): void
 }
 
-const lock: Actor<Lock, void, { token: number; untilMs: number }> = {
-  init: ctx => ({ token: 0, untilMs: ctx.nowMs }),
+const lock: Actor<Lock, void, { fence: number; untilMs: number }> = {
+  init: ctx => ({ fence: 0, untilMs: ctx.nowMs }),
   on: {
     acquire(ctx, state) {
       if (ctx.nowMs < state.untilMs) return refuse('taken')
       state.untilMs = ctx.nowMs + leaseMs
-      return ++state.token
+      return ++state.fence
     },
-    release(ctx, state, { token }) {
-      if (token === state.token) state.untilMs = ctx.nowMs
+    release(ctx, state, { fence }) {
+      if (fence === state.fence) state.untilMs = ctx.nowMs
     }
   }
 }
@@ -33,8 +33,8 @@ const lock: Actor<Lock, void, { token: number; untilMs: number }> = {
 // The counter serves whoever asks. That is the bug: it never looks at the token.
 
 export interface Counter {
-  read(body: { token: number }): number
-  write(body: { token: number; value: number }): void
+  read(body: { fence: number }): number
+  write(body: { fence: number; value: number }): void
 }
 
 export const counter: Actor<Counter, void, { value: number; writes: number }> = {
@@ -67,12 +67,12 @@ function* work(ctx: Context): Flow {
 function* addOne(ctx: Context): Flow<boolean> {
   const granted = yield* ask(lockAt, timeoutMs, 'acquire')
   if (!granted.ok) return false
-  const token = granted.value
-  const read = yield* ask(counterAt, timeoutMs, 'read', { token })
+  const fence = granted.value
+  const read = yield* ask(counterAt, timeoutMs, 'read', { fence })
   if (!read.ok) return false
   yield* sleep(workMs)
-  const written = yield* ask(counterAt, timeoutMs, 'write', { token, value: read.value + 1 })
-  ctx.tell(lockAt, 'release', { token })
+  const written = yield* ask(counterAt, timeoutMs, 'write', { fence, value: read.value + 1 })
+  ctx.tell(lockAt, 'release', { fence })
   return written.ok
 }
 

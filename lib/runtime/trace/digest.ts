@@ -1,6 +1,6 @@
 // Digest: what a message says, in a line that somebody can read: its scalars, and of what is nested how much there is.
 //
-// Guarantee: no password, key or token is in it. Traces are passed on. A number called `token` is a fencing token, and no secret.
+// Guarantee: no password, key or token is in it. Traces are passed on.
 
 import { eventText } from './event-text.js'
 import { raftText } from './raft-text.js'
@@ -94,7 +94,7 @@ function fieldsOf(fields: Fields, depth: number): string {
     const value = fields[name]
     if (value === undefined || value === '' || typeof value === 'function') continue
     if (parts.length === partsMax) return `${parts.join(', ')}, …`
-    if (secret.test(name) && !(name === 'token' && typeof value === 'number')) parts.push(`${name} (not shown)`)
+    if (secret.test(name)) parts.push(`${name} (not shown)`)
     else if (isFields(value) && depth <= 1) parts.push(`${name} {…}`)
     else parts.push(`${name} ${said(value, depth - 1)}`)
   }
