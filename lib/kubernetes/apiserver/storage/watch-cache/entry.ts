@@ -10,6 +10,7 @@ import { concatBytes, isPacked, packed, packedFromBytes, unpacked, unpackedBytes
 import { apiVersionOf, type Kind, selectableFields } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
 import { readJson, withoutNulls, writeJson } from '../../../object/index.js'
+import { encoded } from './encoding.js'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
@@ -33,16 +34,7 @@ export class EntryFormat {
 
   /** The bytes to store. Whatever resource version the object has is left out. */
   encode(object: ApiObject): Uint8Array {
-    const { metadata } = object
-    const stored = metadata.resourceVersion === undefined ? metadata : Object.assign({}, metadata, { resourceVersion: undefined })
-    let text = this.#headText + writeJson(stored).slice(1)
-    // Member by member: an object put together for this would have a shape of its own.
-    for (const name of Object.keys(object)) {
-      if (name === 'kind' || name === 'apiVersion' || name === 'metadata') continue
-      const value: string | undefined = writeJson(object[name as keyof ApiObject])
-      if (value !== undefined) text += `,${JSON.stringify(name)}:${value}`
-    }
-    return encoder.encode(`${text}}`)
+    return encoded(this.#headText, object)
   }
 
   /** Undefined: what is stored is no object of this kind (somebody else wrote it). */
