@@ -4,7 +4,7 @@ import type { Random } from '../../runtime/std/index.js'
 import type { Cluster } from './cache/cluster.js'
 import type { Diagnosis } from './framework/diagnosis.js'
 import type { NodeInfo } from './framework/node-info.js'
-import { type FilterStart, type Plugin, PluginFault, type Rejection, rejection } from './framework/plugin.js'
+import { type FilterStart, type NodeScorer, type Plugin, PluginFault, type Rejection, rejection } from './framework/plugin.js'
 import type { PodInfo } from './framework/pod-info.js'
 import { defaultPlugins } from './plugins/index.js'
 
@@ -14,6 +14,8 @@ export interface ScheduleOptions {
   readonly plugins?: readonly Plugin[]
   /** How many nodes are enough to choose from; 0: upstream's rule, 50 % less one for each 125 nodes. */
   readonly percentageOfNodesToScore?: number
+  /** The pod's batch, for which nodes remember what local plugins said. Absent: every plugin is asked. */
+  readonly batch?: number
 }
 
 const feasibleNodesMin = 100 // In smaller clusters all nodes are looked at.
@@ -34,7 +36,7 @@ export function findNodes(pod: PodInfo, cluster: Cluster, options: ScheduleOptio
     const { plugin, rejection: refusal } = started.refused
     return { visited: 0, nodes: [], diagnosis: () => ({ nodesTotal, rejections: new Map(), refusal, plugins: new Set([plugin]) }) }
   }
-  const search = new Search(pod, cluster, plugins, started)
+  const search = new Search(pod, cluster, plugins, started, options.batch)
   const nominee = cluster.node(cluster.nominationOf(pod.uid) ?? '')
   // Room was made for it there: likely the only node that has any.
   const diagnosis = (): Diagnosis => search.diagnosis(nodesTotal)
@@ -72,6 +74,7 @@ export function feasibleNodesToFind(nodes: number, percentage: number): number {
 export interface Started {
   readonly names: readonly string[]
   readonly filters: readonly NonNullable<FilterStart['filter']>[]
+  readonly areLocal: readonly boolean[] // For each of the filters.
   readonly only: ReadonlySet<string> | undefined
   readonly onlyBy: readonly string[]
   readonly refused?: { readonly plugin: string; readonly rejection: Rejection }
@@ -80,12 +83,14 @@ export interface Started {
 export function startFilters(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin[]): Started {
   const names: string[] = []
   const filters: NonNullable<FilterStart['filter']>[] = []
+  const areLocal: boolean[] = []
   const onlyBy: string[] = []
   let only: ReadonlySet<string> | undefined
-  for (const { name, filter } of plugins) {
+  for (const { name, filter, isLocal = false } of plugins) {
     const started = filter?.(pod, cluster)
     if (started === undefined) continue
-    if (started.rejected !== undefined) return { names, filters, only, onlyBy, refused: { plugin: name, rejection: started.rejected } }
+    if (started.rejected !== undefined)
+      return { names, filters, areLocal, only, onlyBy, refused: { plugin: name, rejection: started.rejected } }
     if (started.only !== undefined) {
       const given: ReadonlySet<string> = started.only
       only = only === undefined ? given : new Set([...only].filter(node => given.has(node)))
@@ -94,8 +99,9 @@ export function startFilters(pod: PodInfo, cluster: Cluster, plugins: readonly P
     if (started.filter === undefined) continue
     names.push(name)
     filters.push(started.filter)
+    areLocal.push(isLocal)
   }
-  return { names, filters, only, onlyBy }
+  return { names, filters, areLocal, only, onlyBy }
 }
 
 export class Search {
@@ -107,8 +113,10 @@ export class Search {
   readonly #cluster: Cluster
   readonly #all: readonly Plugin[]
   readonly #started: Started
+  readonly #batch: number
 
-  constructor(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin[], started: Started) {
+  constructor(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin[], started: Started, batch = 0) {
+    this.#batch = batch
     this.#pod = pod
     this.#cluster = cluster
     this.#all = plugins
@@ -141,6 +149,7 @@ export class Search {
   }
 
   rejects(node: NodeInfo): Rejection | undefined {
+    if (!this.#cluster.hasNominations) return this.#ask(this.#started, node)
     for (const nominated of this.#cluster.nominatedTo(node.name)) {
       if (nominated.priority >= this.#pod.priority && nominated.uid !== this.#pod.uid) return this.#rejectsBesideNominated(node)
     }
@@ -165,13 +174,16 @@ export class Search {
     return this.#ask(this.#started, node)
   }
 
-  #ask({ filters, names }: Started, node: NodeInfo): Rejection | undefined {
+  #ask({ filters, names, areLocal }: Started, node: NodeInfo): Rejection | undefined {
+    const isKnown = this.#batch !== 0 && node.fitsBatch === this.#batch
     for (let i = 0; i < filters.length; i++) {
+      if (isKnown && areLocal[i] === true) continue
       const rejected = (filters[i] as NonNullable<FilterStart['filter']>)(node)
       if (rejected === undefined) continue
       this.#plugins.add(names[i] as string)
       return rejected
     }
+    node.fitsBatch = this.#batch
     return undefined
   }
 
@@ -200,27 +212,53 @@ export function highest(nodes: readonly NodeInfo[], totals: readonly number[], r
   return nodes[chosen] as NodeInfo
 }
 
+/** `batch`: as that of `findNodes`. */
 export function scoreNodes(
   pod: PodInfo,
   cluster: Cluster,
   nodes: readonly NodeInfo[],
-  plugins: readonly Plugin[] = defaultPlugins
+  plugins: readonly Plugin[] = defaultPlugins,
+  batch = 0
 ): number[] {
   const totals: number[] = new Array(nodes.length).fill(0)
   const scores: number[] = new Array(nodes.length).fill(0)
-  for (const plugin of plugins) {
-    if (!scoreBy(plugin, pod, cluster, nodes, scores)) continue
-    const { weight = 1 } = plugin
+  const locals: WeighedScorer[] = []
+  for (const { score, weight = 1, isLocal } of plugins) {
+    const scorer = score?.(pod, cluster, nodes)
+    if (scorer === undefined) continue
+    if (isLocal === true && scorer.normalize === undefined && batch !== 0) {
+      locals.push({ scorer, weight })
+      continue
+    }
+    scoreAll(scorer, nodes, scores)
     for (let i = 0; i < nodes.length; i++) totals[i] = (totals[i] as number) + (scores[i] as number) * weight
   }
+  if (locals.length > 0)
+    for (let i = 0; i < nodes.length; i++) totals[i] = (totals[i] as number) + localScore(nodes[i] as NodeInfo, locals, batch)
   return totals
+}
+
+interface WeighedScorer {
+  readonly scorer: NodeScorer
+  readonly weight: number
+}
+
+function localScore(node: NodeInfo, scorers: readonly WeighedScorer[], batch: number): number {
+  if (node.scoredBatch === batch) return node.localScore
+  node.scoredBatch = batch
+  node.localScore = 0
+  for (const { scorer, weight } of scorers) node.localScore += scorer.score(node) * weight
+  return node.localScore
 }
 
 /** What one plugin gives each node, before its weight. False: it has nothing to say of this pod. */
 export function scoreBy({ score }: Plugin, pod: PodInfo, cluster: Cluster, nodes: readonly NodeInfo[], scores: number[]): boolean {
   const scorer = score?.(pod, cluster, nodes)
-  if (scorer === undefined) return false
+  if (scorer !== undefined) scoreAll(scorer, nodes, scores)
+  return scorer !== undefined
+}
+
+function scoreAll(scorer: NodeScorer, nodes: readonly NodeInfo[], scores: number[]): void {
   for (let i = 0; i < nodes.length; i++) scores[i] = scorer.score(nodes[i] as NodeInfo)
   scorer.normalize?.(scores, nodes)
-  return true
 }

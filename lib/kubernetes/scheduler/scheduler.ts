@@ -6,6 +6,7 @@
 
 import type { Random } from '../../runtime/std/index.js'
 import type { Node, Pod, ResourceClaim } from '../kinds/index.js'
+import { Batches } from './batches.js'
 import { Cluster } from './cache/cluster.js'
 import { defaultProfile, defaultSchedulerName, type Profile } from './config/profile.js'
 import type { BindDecision, Decision, FailedDecision, NodesQuestion, UnschedulableDecision, VictimsQuestion } from './decision.js'
@@ -42,6 +43,7 @@ export class Scheduler {
   readonly #random: Random
   readonly #hasExtenders: (pod: PodInfo) => boolean
   readonly #profiles: ReadonlyMap<string, Kept>
+  readonly #batches = new Batches()
   readonly #asked = new Set<string>() // Uids of pods of which extenders think.
   #news: ClusterEvent[] = [] // Since the first of them was asked.
   #start = 0
@@ -65,16 +67,17 @@ export class Scheduler {
     const nodesTotal = cluster.nodes.length
     // Upstream would ask again and again here; only a node can help.
     if (nodesTotal === 0) return this.#unschedulable(pod, noNodes, new Set(), nowMs)
-    const { profile } = this.#keptFor(pod.pod) as Kept
+    const { plugins, percentageOfNodesToScore } = (this.#keptFor(pod.pod) as Kept).profile
+    const batch = this.#batches.next(pod)
     return this.#try(pod, nowMs, () => {
-      const { visited, nodes, diagnosis } = findNodes(pod, cluster, { ...profile, start: this.#start })
+      const { visited, nodes, diagnosis } = findNodes(pod, cluster, { plugins, percentageOfNodesToScore, start: this.#start, batch })
       this.#start = (this.#start + visited) % nodesTotal
       if (nodes.length === 0) return this.#rejected(pod, diagnosis(), visited, nowMs)
       if (this.#hasExtenders(pod)) {
         this.#asked.add(pod.uid)
         return { kind: 'whichNode', pod, nodes, diagnosis: diagnosis(), visited, news: this.#news.length }
       }
-      const scores = nodes.length === 1 ? [0] : scoreNodes(pod, cluster, nodes, profile.plugins)
+      const scores = nodes.length === 1 ? [0] : scoreNodes(pod, cluster, nodes, plugins, batch)
       return this.#bind(pod, highest(nodes, scores, this.#random), visited, nowMs)
     })
   }

@@ -21,6 +21,7 @@ export interface Placement {
   readonly assumed: boolean
 }
 
+const labelListsMax = 16 // Pods choose the labels.
 const zoneLabels = ['topology.kubernetes.io/zone', 'failure-domain.beta.kubernetes.io/zone']
 const regionLabels = ['topology.kubernetes.io/region', 'failure-domain.beta.kubernetes.io/region']
 
@@ -40,6 +41,8 @@ export class Cluster {
   readonly #imageNodes = new Map<string, number>()
   readonly #nominated = new Map<string, Map<string, PodInfo>>()
   #nominations = new Map<string, string>()
+  readonly #labelLists = new Map<string, readonly (string | undefined)[]>()
+  #softTaints = 0
   #ordered: NodeInfo[] = []
   #orderStale = false
 
@@ -49,6 +52,23 @@ export class Cluster {
   get nodes(): readonly NodeInfo[] {
     if (this.#orderStale) this.#order()
     return this.#ordered
+  }
+
+  /** The value of that label on each node, by `index`: one list costs less to read than the labels of hundreds of nodes. Do not keep it. */
+  labelValues(label: string): readonly (string | undefined)[] {
+    const { nodes } = this
+    let values = this.#labelLists.get(label)
+    if (values === undefined) {
+      if (this.#labelLists.size >= labelListsMax) this.#labelLists.clear()
+      values = nodes.map(({ facts }) => facts.labels[label])
+      this.#labelLists.set(label, values)
+    }
+    return values
+  }
+
+  /** Whether any node has a taint with the effect PreferNoSchedule. */
+  get hasSoftTaints(): boolean {
+    return this.#softTaints > 0
   }
 
   node(name: string): NodeInfo | undefined {
@@ -61,10 +81,12 @@ export class Cluster {
     const node = this.#at(object.metadata.name ?? '')
     const before = node.node === undefined ? undefined : node.facts
     const labels = node.facts.labels
-    this.#countImages(node.facts, -1)
+    this.#count(node.facts, -1)
     node.node = object
     node.facts = factsOf(object, before)
-    this.#countImages(node.facts, 1)
+    this.#count(node.facts, 1)
+    if (node.facts !== before) node.changed()
+    if (node.facts.labels !== labels) this.#labelLists.clear()
     if (node.pods.size > 0 && node.facts.labels !== labels) this.groups.nodeLabelsChanged()
     if (before === undefined || zoneOf(before.labels) !== zoneOf(node.facts.labels)) this.#orderStale = true
     return before
@@ -73,7 +95,7 @@ export class Cluster {
   deleteNode(name: string): void {
     const node = this.#nodes.get(name)
     if (node?.node === undefined) return
-    this.#countImages(node.facts, -1)
+    this.#count(node.facts, -1)
     node.node = undefined
     node.facts = unknownFacts(name)
     node.index = -1
@@ -174,8 +196,12 @@ export class Cluster {
     return this.#nominations.get(uid)
   }
 
+  get hasNominations(): boolean {
+    return this.#nominated.size > 0
+  }
+
   nominatedTo(nodeName: string): Iterable<PodInfo> {
-    return this.#nominated.size === 0 ? noPods : (this.#nominated.get(nodeName)?.values() ?? noPods)
+    return this.#nominated.get(nodeName)?.values() ?? noPods
   }
 
   // Bookkeeping ------------------------------------------------------------------------------------
@@ -193,7 +219,8 @@ export class Cluster {
     if (node.node === undefined && node.pods.size === 0) this.#nodes.delete(node.name)
   }
 
-  #countImages(facts: NodeFacts, sign: 1 | -1): void {
+  #count(facts: NodeFacts, sign: 1 | -1): void {
+    for (const { effect } of facts.taints) if (effect === 'PreferNoSchedule') this.#softTaints += sign
     for (const image of facts.images.keys()) {
       const count = this.imageNodes(image) + sign
       if (count > 0) this.#imageNodes.set(image, count)
@@ -203,6 +230,7 @@ export class Cluster {
 
   #order(): void {
     this.#orderStale = false
+    this.#labelLists.clear()
     const zones = new Map<string, NodeInfo[]>()
     for (const node of this.#nodes.values()) {
       if (node.node === undefined) continue

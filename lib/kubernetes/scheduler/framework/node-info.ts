@@ -27,10 +27,21 @@ export class NodeInfo {
   nonZeroMilliCpu = 0
   nonZeroMemory = 0
   readonly ports: HostPort[] = []
+  /** The batch of pods that every local filter has let onto it as it is now; 0: none. */
+  fitsBatch = 0
+  /** The batch of pods for which `localScore` is the sum of its local scores as it is now; 0: none. */
+  scoredBatch = 0
+  localScore = 0
 
   constructor(name: string) {
     this.name = name
     this.facts = unknownFacts(name)
+  }
+
+  /** What plugins said of it no longer holds. */
+  changed(): void {
+    this.fitsBatch = 0
+    this.scoredBatch = 0
   }
 
   add(pod: PodInfo): void {
@@ -46,6 +57,7 @@ export class NodeInfo {
   }
 
   #count(pod: PodInfo, sign: 1 | -1): void {
+    this.changed()
     addResources(this.requested, pod.requests, sign)
     this.nonZeroMilliCpu += sign * pod.nonZeroMilliCpu
     this.nonZeroMemory += sign * pod.nonZeroMemory
@@ -84,7 +96,7 @@ export function factsOf({ metadata, spec, status }: Node, before?: NodeFacts): N
   return { ...facts, labels, taints, allocatable }
 }
 
-function sameResources(a: Resources, b: Resources): boolean {
+export function sameResources(a: Resources, b: Resources): boolean {
   if (a.milliCpu !== b.milliCpu || a.memory !== b.memory || a.ephemeralStorage !== b.ephemeralStorage || a.pods !== b.pods) return false
   return sameMap(a.scalars, b.scalars)
 }

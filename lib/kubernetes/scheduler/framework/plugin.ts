@@ -42,6 +42,11 @@ export interface Plugin {
   readonly filter?: (pod: PodInfo, cluster: Cluster) => FilterStart | undefined
   readonly score?: (pod: PodInfo, cluster: Cluster, nodes: readonly NodeInfo[]) => NodeScorer | undefined
   readonly weight?: number // Of its score.
+  /**
+   * What it says of a node depends only on that node, and on what all pods of a batch have in common (`batches.ts`). It is not asked again of
+   * a node that has not changed, except for a rejection or a score that is normalized.
+   */
+  readonly isLocal?: true
   /** Whether a pod that this plugin turned away may get through now (upstream's queueing hints). */
   readonly helpedBy?: (event: ClusterEvent, pod: PodInfo, cluster: Cluster) => boolean
   /** It is a user's, and asked outside of the scheduler's thread. */

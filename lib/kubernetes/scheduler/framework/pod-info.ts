@@ -76,12 +76,17 @@ export interface PodInfo {
 }
 
 const noLabels: Labels = Object.freeze({})
+const none: readonly never[] = []
+
+/** Most lists of most pods are empty, and each would take memory of its own. */
+const orNone = <T>(list: readonly T[]): readonly T[] => (list.length === 0 ? none : list)
 
 export function podInfo(pod: Pod): PodInfo {
   const { metadata, spec } = pod
   const constraints = spec.topologySpreadConstraints ?? []
   const labels = metadata.labels ?? noLabels
   const affinity = spec.affinity?.nodeAffinity
+  const { requests, nonZeroMilliCpu, nonZeroMemory } = podRequests(spec)
   const spreadOf = (action: string): SpreadConstraint[] =>
     constraints.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === action).map(constraint => compileConstraint(constraint, labels))
   return {
@@ -93,17 +98,19 @@ export function podInfo(pod: Pod): PodInfo {
     priority: spec.priority ?? 0,
     terminating: metadata.deletionTimestamp !== undefined,
     controller: controllerOf(pod),
-    ...podRequests(spec),
-    ports: hostPorts(pod),
-    claims: claimNamesOf(pod).map(name => `${metadata.namespace}/${name}`),
+    requests,
+    nonZeroMilliCpu,
+    nonZeroMemory,
+    ports: orNone(hostPorts(pod)),
+    claims: orNone(claimNamesOf(pod).map(name => `${metadata.namespace}/${name}`)),
     images: imagesOf(pod),
     imageCount: spec.containers.length + (spec.initContainers?.length ?? 0),
     tolerations: spec.tolerations ?? [],
     nodeAffinity: compileRequired(spec.nodeSelector, affinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms),
-    preferredNodes: compilePreferred(affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []),
+    preferredNodes: orNone(compilePreferred(affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])),
     affinity: compileAffinity(pod),
-    spreadRequired: spreadOf('DoNotSchedule'),
-    spreadPreferred: spreadOf('ScheduleAnyway'),
+    spreadRequired: orNone(spreadOf('DoNotSchedule')),
+    spreadPreferred: orNone(spreadOf('ScheduleAnyway')),
     spreads: constraints.length > 0
   }
 }
@@ -133,7 +140,7 @@ export function hostPorts({ spec }: Pod): HostPort[] {
 function imagesOf({ spec }: Pod): string[] {
   const found: string[] = []
   for (const { image } of [...(spec.initContainers ?? []), ...spec.containers]) if (image !== undefined) found.push(taggedImage(image))
-  return found
+  return found.slice() // Without the room that `push` has left for more.
 }
 
 /** As node status names images: never without a tag. */

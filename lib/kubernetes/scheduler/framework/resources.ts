@@ -11,15 +11,17 @@ export interface Resources {
   memory: number
   ephemeralStorage: number
   pods: number
-  /** Extended resources and huge pages, by name. */
-  readonly scalars: Map<string, number>
+  /** Extended resources and huge pages, by name. The map is replaced, never changed: nearly all pods and nodes share the empty one. */
+  scalars: ReadonlyMap<string, number>
 }
 
 /** What scoring takes a container to use that says nothing, so that such pods do not all go to one node (upstream's non-zero requests). */
 const unspecifiedMilliCpu = 100
 const unspecifiedMemory = 200 * 1024 * 1024
 
-export const noResources = (): Resources => ({ milliCpu: 0, memory: 0, ephemeralStorage: 0, pods: 0, scalars: new Map() })
+const noScalars: ReadonlyMap<string, number> = new Map()
+
+export const noResources = (): Resources => ({ milliCpu: 0, memory: 0, ephemeralStorage: 0, pods: 0, scalars: noScalars })
 
 /** The amount of one resource in the scheduler's unit; what does not parse counts as nothing. */
 function amountOf(name: string, text: string): number {
@@ -40,7 +42,7 @@ export function addResources(to: Resources, other: Resources, sign: 1 | -1): voi
   to.memory += sign * other.memory
   to.ephemeralStorage += sign * other.ephemeralStorage
   if (other.scalars.size === 0) return
-  for (const [name, amount] of other.scalars) to.scalars.set(name, (to.scalars.get(name) ?? 0) + sign * amount)
+  for (const [name, amount] of other.scalars) setResource(to, name, (to.scalars.get(name) ?? 0) + sign * amount)
 }
 
 export interface PodRequests {
@@ -126,7 +128,7 @@ function setResource(resources: Resources, name: string, amount: number): void {
       resources.pods = amount
       break
     default:
-      resources.scalars.set(name, amount)
+      resources.scalars = new Map(resources.scalars).set(name, amount)
   }
 }
 
@@ -134,5 +136,5 @@ function raise(to: Resources, other: Resources): void {
   to.milliCpu = Math.max(to.milliCpu, other.milliCpu)
   to.memory = Math.max(to.memory, other.memory)
   to.ephemeralStorage = Math.max(to.ephemeralStorage, other.ephemeralStorage)
-  for (const [name, amount] of other.scalars) to.scalars.set(name, Math.max(to.scalars.get(name) ?? 0, amount))
+  for (const [name, amount] of other.scalars) setResource(to, name, Math.max(to.scalars.get(name) ?? 0, amount))
 }

@@ -7,6 +7,7 @@ import { amountOf, coreResources, isExtended, weightsOf } from './resource-alloc
 
 const balanceOf = (resources: readonly string[]): Plugin => ({
   name: 'NodeResourcesBalancedAllocation',
+  isLocal: true,
   weight: 1,
   // Pods that request nothing would all go to one node (kubernetes/kubernetes#129138).
   score: ({ requests }) => {

@@ -19,6 +19,7 @@ interface Added {
 
 const affinityBy = (added: Added): Plugin => ({
   name: 'NodeAffinity',
+  isLocal: true,
   weight: 2,
   filter: (pod): FilterStart | undefined => {
     const required = pod.nodeAffinity

@@ -29,6 +29,7 @@ interface FitArgs {
 
 const fitBy = ({ ignores, ...args }: FitArgs): Plugin => ({
   name: 'NodeResourcesFit',
+  isLocal: true,
   weight: 1,
   filter: pod => {
     const requests = counted(pod.requests, ignores)

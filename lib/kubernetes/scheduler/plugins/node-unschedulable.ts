@@ -10,6 +10,7 @@ const tolerated = (pod: PodInfo): boolean => toleratesTaint(pod.tolerations, uns
 
 export const nodeUnschedulable: Plugin = {
   name: 'NodeUnschedulable',
+  isLocal: true,
   filter: pod => (tolerated(pod) ? undefined : { filter: node => (node.facts.unschedulable ? unschedulable : undefined) }),
   helpedBy: event => becameFit(event, facts => !facts.unschedulable)
 }

@@ -145,29 +145,38 @@ function spreadScorer(
   const scored = strict ? nodes.filter(node => !isIgnored(node)) : nodes
   const rules = constraints.map(constraint => {
     const { topologyKey: key, maxSkew } = constraint
+    const values = cluster.labelValues(key)
     // Per-node counts are of all pods of the node, whatever the policies say, as upstream counts them.
-    if (key === hostnameLabel) return { key, count: nodeCounts(constraint, pod, cluster, scored), size: scored.length, base: maxSkew - 1 }
+    if (key === hostnameLabel) return spreadRule(values, nodeCounts(constraint, pod, cluster, scored), scored.length, maxSkew)
     const found: Domains = new Map()
-    for (const { facts } of scored) found.set(facts.labels[key] ?? '', 0)
+    let last: string | undefined
+    for (const { index } of scored) {
+      const value = values[index] ?? ''
+      if (value !== last) found.set(value, 0)
+      last = value
+    }
     const all = !strict && countsAll(constraint, pod)
     addMatches(found, constraint, pod, cluster, all ? undefined : node => !isIgnored(node) && counts(constraint, pod, node.facts))
-    return { key, count: (node: NodeInfo) => found.get(node.facts.labels[key] as string) ?? 0, size: found.size, base: maxSkew - 1 }
+    return spreadRule(values, node => found.get(values[node.index] as string) ?? 0, found.size, maxSkew)
   })
-  // Small topologies are not to be drowned by large ones.
-  const weights = rules.map(({ size }) => Math.log(size + 2))
   return {
     score: node => {
-      if (isIgnored(node)) return -1
+      if (strict && isIgnored(node)) return -1
       let score = 0
-      for (let i = 0; i < rules.length; i++) {
-        const { key, count, base } = rules[i] as (typeof rules)[number]
-        if (node.facts.labels[key] !== undefined) score += count(node) * (weights[i] as number) + base
-      }
+      for (const { values, count, weight, base } of rules) if (values[node.index] !== undefined) score += count(node) * weight + base
       return Math.round(score)
     },
     normalize: normalizeSpread
   }
 }
+
+/** The weight grows with the number of domains, so that small topologies do not drown large ones. */
+const spreadRule = (values: readonly (string | undefined)[], count: (node: NodeInfo) => number, domains: number, maxSkew: number) => ({
+  values,
+  count,
+  weight: Math.log(domains + 2),
+  base: maxSkew - 1
+})
 
 /** The fewer of its like, the better; -1 marks a node that lacks a label. */
 function normalizeSpread(scores: number[]): void {

@@ -8,6 +8,7 @@ const isPreference = (taint: Taint): boolean => taint.effect === 'PreferNoSchedu
 
 export const taintToleration: Plugin = {
   name: 'TaintToleration',
+  isLocal: true,
   weight: 3,
   filter: ({ tolerations }) => ({
     filter: ({ facts }): Rejection | undefined => {
@@ -17,8 +18,8 @@ export const taintToleration: Plugin = {
       return taint === undefined ? undefined : rejection('node(s) had untolerated taint(s)', false)
     }
   }),
-  score: (pod, _cluster, nodes) => {
-    if (!nodes.some(({ facts }) => facts.taints.some(isPreference))) return undefined
+  score: (pod, cluster, nodes) => {
+    if (!cluster.hasSoftTaints || !nodes.some(({ facts }) => facts.taints.some(isPreference))) return undefined
     const tolerations = pod.tolerations.filter(({ effect = '' }) => effect === '' || effect === 'PreferNoSchedule')
     return {
       score: ({ facts }) => {

@@ -1,0 +1,29 @@
+// Batches: numbers for pods that come in a row and are the same to every local plugin, as the copies of a workload are.
+//
+// Guarantee: two pods with one number have the same profile, requests, host ports, tolerations and node affinity. No number is 0.
+
+import { deepEqual } from '../object/index.js'
+import { sameResources } from './framework/node-info.js'
+import type { PodInfo } from './framework/pod-info.js'
+
+export class Batches {
+  #last: PodInfo | undefined
+  #batch = 0
+
+  /** The batch of the pod that is decided on next. */
+  next(pod: PodInfo): number {
+    if (this.#last === undefined || !isAlike(pod, this.#last)) this.#batch++
+    this.#last = pod
+    return this.#batch
+  }
+}
+
+const isAlike = (a: PodInfo, b: PodInfo): boolean =>
+  a.pod.spec.schedulerName === b.pod.spec.schedulerName &&
+  a.nonZeroMilliCpu === b.nonZeroMilliCpu &&
+  a.nonZeroMemory === b.nonZeroMemory &&
+  sameResources(a.requests, b.requests) &&
+  deepEqual(a.ports, b.ports) &&
+  deepEqual(a.tolerations, b.tolerations) &&
+  deepEqual(a.pod.spec.nodeSelector, b.pod.spec.nodeSelector) &&
+  deepEqual(a.pod.spec.affinity?.nodeAffinity, b.pod.spec.affinity?.nodeAffinity)
