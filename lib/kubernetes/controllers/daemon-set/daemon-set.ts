@@ -90,7 +90,7 @@ class DaemonSetController {
   }
 
   *#look(set: DaemonSet, hash: string): Flow<DaemonView | undefined> {
-    const plan = planClaim(set, this.#pods.inNamespaceOf(set))
+    const plan = planClaim(set, this.#pods.claimable(set))
     const pods = yield* claim(this.#scope, set, resources.daemonSets, resources.pods, plan)
     if (pods === undefined) return undefined
     return { set, pods, hash, nodes: [...this.#nodes.store.values()], nowMs: this.#scope.ctx.clusterMs }

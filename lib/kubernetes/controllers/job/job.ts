@@ -124,7 +124,7 @@ class JobController {
     }
     if (!isOurs(known)) return 'done'
     const selected = { ...known, spec: { ...known.spec, selector: known.spec.selector ?? {} } }
-    const plan = planClaim(selected, this.#pods.inNamespaceOf(known))
+    const plan = planClaim(selected, this.#pods.claimable(known))
     const pods = yield* claim(this.#scope, known, resources.jobs, resources.pods, plan, [trackingFinalizer])
     if (pods === undefined) return 'retry'
     const nowMs = this.#scope.ctx.clusterMs

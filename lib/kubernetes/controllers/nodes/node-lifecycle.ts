@@ -97,10 +97,14 @@ class NodeLifecycleController {
       if (!this.#scope.synced) continue
       this.#judging = true
       this.#tellOfNodes()
-      const nodes = yield* this.#scope.all([...this.#nodes.store.values()].map(node => this.#judge(node)))
+      const heard: Node[] = []
+      const silent: Node[] = []
+      for (const node of this.#nodes.store.values()) (this.#isSilent(node) ? silent : heard).push(node)
+      const nodes = heard.concat(yield* this.#scope.all(silent.map(node => this.#giveUp(node))))
       this.#judgeZones(nodes)
       this.#judging = false
-      for (const { metadata } of nodes) this.#queue.add(metadata.name ?? '')
+      // The state of its zone means nothing to a node that is ready. One may have ceased to be while the others were judged.
+      for (const node of this.#nodes.store.values()) if (readyStatus(node) !== 'True') this.#queue.add(node.metadata.name ?? '')
     }
   }
 
@@ -151,9 +155,9 @@ class NodeLifecycleController {
     return 'retry'
   }
 
-  /** Gives a node up that was silent for the grace period. Answers the node as it is now. */
-  *#judge(node: Node): Flow<Node> {
-    const { ctx, client, options } = this.#scope
+  /** Notes the node's signs of life. True: there was none for the grace period. */
+  #isSilent(node: Node): boolean {
+    const { ctx, options } = this.#scope
     const name = node.metadata.name ?? ''
     const nowMs = ctx.clusterMs
     const renewTime = this.#leases.store.get(`${leaseNamespace}/${name}`)?.spec?.renewTime
@@ -163,8 +167,13 @@ class NodeLifecycleController {
     const graceMs = reports ? options.nodeMonitorGracePeriodMs : options.nodeStartupGracePeriodMs
     // A node that never reported is given the time since it was created.
     const sinceMs = reports ? beat.seenMs : Math.min(beat.seenMs, parseTime(node.metadata.creationTimestamp ?? '') ?? beat.seenMs)
-    if (nowMs <= sinceMs + graceMs) return node
-    const conditions = lostConditions(node, nowMs)
+    return nowMs > sinceMs + graceMs
+  }
+
+  /** Answers the node as it is now. */
+  *#giveUp(node: Node): Flow<Node> {
+    const { ctx, client } = this.#scope
+    const conditions = lostConditions(node, ctx.clusterMs)
     if (conditions === node.status?.conditions) return node
     const result = yield* client.updateStatus(resources.nodes, { ...node, status: { ...node.status, conditions: [...conditions] } })
     return result.ok ? result.value : node // The next pass tries again.

@@ -29,7 +29,12 @@ export class TaintEviction {
     this.#recorder = scope.recorder('taint-eviction-controller')
     this.#queue = scope.loop({ workers: 8, reconcile: key => this.#reconcile(key) })
     const enqueue = (pod: Pod): void => this.#queue.add(objectKey(pod.metadata))
-    pods.addHandler({ add: enqueue, update: (_, pod) => enqueue(pod), delete: enqueue })
+    // Nearly all pods are on nodes without taints, and a node that gets one has its pods looked at.
+    const changed = (pod: Pod): void => {
+      const isTainted = (nodes.store.get(pod.spec.nodeName ?? '')?.spec?.taints?.length ?? 0) > 0
+      if (isTainted || (this.#waiting.size > 0 && this.#waiting.has(objectKey(pod.metadata)))) enqueue(pod)
+    }
+    pods.addHandler({ add: changed, update: (_, pod) => changed(pod), delete: changed })
     const tainted = ({ metadata }: Node): void => {
       for (const pod of pods.store.byIndex('node', metadata.name ?? '')) enqueue(pod)
     }

@@ -15,6 +15,8 @@ export interface OwnedPodsOptions<T extends ApiObject> {
   readonly queue: WorkQueue
 }
 
+const orphansByNamespace = (pod: Pod): readonly string[] => (controllerOf(pod) === undefined ? indexers.namespace(pod) : [])
+
 export class OwnedPods<T extends ApiObject> {
   readonly informer: Informer<Pod>
   readonly #options: OwnedPodsOptions<T>
@@ -23,7 +25,7 @@ export class OwnedPods<T extends ApiObject> {
     this.#options = options
     this.informer = scope.informer({
       resource: resources.pods,
-      indexers: { namespace: indexers.namespace, controller: indexers.controller }
+      indexers: { orphan: orphansByNamespace, controller: indexers.controller }
     })
     this.informer.addHandler({
       add: pod => this.#changed(pod),
@@ -35,8 +37,16 @@ export class OwnedPods<T extends ApiObject> {
     })
   }
 
-  inNamespaceOf({ metadata }: ApiObject): Pod[] {
-    return this.informer.store.byIndex('namespace', metadata.namespace ?? '')
+  /** What it may keep, release or adopt: the pods of its namespace that it or nobody controls. */
+  claimable(owner: ApiObject): Pod[] {
+    const { namespace } = owner.metadata
+    return this.of(owner)
+      .filter(({ metadata }) => metadata.namespace === namespace)
+      .concat(this.orphansBeside(owner))
+  }
+
+  orphansBeside({ metadata }: ApiObject): Pod[] {
+    return this.informer.store.byIndex('orphan', metadata.namespace ?? '')
   }
 
   of({ metadata }: ApiObject): Pod[] {

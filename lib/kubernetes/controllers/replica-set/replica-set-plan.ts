@@ -1,22 +1,22 @@
 // ReplicaSet plan: how many pods to create, which to delete, and what the status says. Pure.
 
 import type { Pod, ReplicaSet, ReplicaSetStatus } from '../../kinds/index.js'
-import { type Condition, matchesLabels, removeCondition, selectorOf, selectorOfMap } from '../../object/index.js'
+import { type Condition, matchesLabels, removeCondition, selectorOf } from '../../object/index.js'
 import type { Failure } from '../pods/pod-control.js'
-import { availableAtMs, deletionOrder, isPodActive, isPodReady } from '../pods/pod-state.js'
-
-export interface ReplicaSetPlan {
-  readonly create: number
-  readonly remove: readonly Pod[]
-}
+import { deletionOrder, isPodActive } from '../pods/pod-state.js'
+import type { PodCounts } from './pod-tally.js'
 
 const burstReplicas = 500 // As upstream: pods created or deleted in one go.
 
+/** How many pods to create beside so many active ones. */
+export const podsToCreate = ({ spec }: ReplicaSet, active: number): number =>
+  Math.max(0, Math.min((spec.replicas ?? 1) - active, burstReplicas))
+
 /** `related`: active pods of all replica sets of the same owner; pods that share a node with them are the first to go. */
-export function planReplicas(replicaSet: ReplicaSet, active: readonly Pod[], related: readonly Pod[], nowMs: number): ReplicaSetPlan {
+export function podsToRemove(replicaSet: ReplicaSet, active: readonly Pod[], related: readonly Pod[], nowMs: number): readonly Pod[] {
   const surplus = active.length - (replicaSet.spec.replicas ?? 1)
-  if (surplus <= 0) return { create: Math.min(-surplus, burstReplicas), remove: [] }
-  if (surplus >= active.length) return { create: 0, remove: active.slice(0, burstReplicas) }
+  if (surplus <= 0) return []
+  if (surplus >= active.length) return active.slice(0, burstReplicas)
   const onNode = new Map<string, number>()
   for (const pod of related) {
     if (!isPodActive(pod)) continue
@@ -24,30 +24,18 @@ export function planReplicas(replicaSet: ReplicaSet, active: readonly Pod[], rel
     onNode.set(node, (onNode.get(node) ?? 0) + 1)
   }
   const ranked = [...active].sort(deletionOrder(pod => onNode.get(pod.spec.nodeName ?? '') ?? 0, nowMs))
-  return { create: 0, remove: ranked.slice(0, Math.min(surplus, burstReplicas)) }
+  return ranked.slice(0, Math.min(surplus, burstReplicas))
 }
 
 export function replicaSetStatus(
   replicaSet: ReplicaSet,
-  pods: readonly Pod[],
+  { replicas, fullyLabeledReplicas, readyReplicas, availableReplicas }: PodCounts,
   failure: Failure | undefined,
-  nowMs: number,
   now: string
 ): ReplicaSetStatus {
-  const templateLabels = selectorOfMap(replicaSet.spec.template.metadata?.labels)
-  const minReadySeconds = replicaSet.spec.minReadySeconds ?? 0
-  let fullyLabeledReplicas = 0
-  let readyReplicas = 0
-  let availableReplicas = 0
-  for (const pod of pods) {
-    if (matchesLabels(templateLabels, pod.metadata.labels)) fullyLabeledReplicas++
-    if (!isPodReady(pod)) continue
-    readyReplicas++
-    if ((availableAtMs(pod, minReadySeconds) ?? Number.POSITIVE_INFINITY) <= nowMs) availableReplicas++
-  }
   const conditions = failureConditions(replicaSet.status?.conditions ?? [], failure, now)
   return {
-    replicas: pods.length,
+    replicas,
     ...positive({ fullyLabeledReplicas, readyReplicas, availableReplicas }),
     observedGeneration: replicaSet.metadata.generation ?? 0,
     ...(conditions.length === 0 ? {} : { conditions: [...conditions] })

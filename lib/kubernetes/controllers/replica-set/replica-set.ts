@@ -9,8 +9,9 @@ import type { ControllerDefinition, ControllerScope, Reconciled } from '../contr
 import { claim, planClaim } from '../pods/claim.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { type Failure, PodControl, podOf } from '../pods/pod-control.js'
-import { isPodActive, nextAvailableMs } from '../pods/pod-state.js'
-import { planReplicas, replicaSetStatus, selects } from './replica-set-plan.js'
+import { isPodActive } from '../pods/pod-state.js'
+import { type PodCounts, PodTally } from './pod-tally.js'
+import { podsToCreate, podsToRemove, replicaSetStatus, selects } from './replica-set-plan.js'
 
 export const replicaSetController: ControllerDefinition = {
   name: 'replicaset-controller',
@@ -44,6 +45,7 @@ class ReplicasController<T extends ApiObject> {
   readonly #owners
   readonly #pods
   readonly #queue
+  readonly #tallies = new Map<string, PodTally>() // Of the owners that were synced.
 
   constructor(scope: ControllerScope, keeping: Keeping<T>) {
     this.#scope = scope
@@ -59,41 +61,80 @@ class ReplicasController<T extends ApiObject> {
       queue: this.#queue
     })
     const enqueue = ({ metadata }: T): void => this.#queue.add(objectKey(metadata))
-    this.#owners.addHandler({ add: enqueue, update: (_, owner) => enqueue(owner) })
+    const untally = ({ metadata }: T): void => void this.#tallies.delete(tallyKey(metadata.namespace, metadata.uid))
+    this.#owners.addHandler({ add: enqueue, update: (_, owner) => enqueue(owner), delete: untally })
+    const tallyOf = (pod: Pod) => this.#tallies.get(tallyKey(pod.metadata.namespace, controllerOf(pod)?.uid))
+    this.#pods.informer.addHandler({
+      add: pod => tallyOf(pod)?.set(pod),
+      update: (old, pod) => {
+        if (controllerOf(old)?.uid !== controllerOf(pod)?.uid) tallyOf(old)?.delete(old)
+        tallyOf(pod)?.set(pod)
+      },
+      delete: pod => tallyOf(pod)?.delete(pod)
+    })
   }
 
   *#reconcile(key: string): Flow<Reconciled> {
     const owner = this.#owners.store.get(key)
     if (owner === undefined) return 'done'
     const replicaSet = this.#keeping.view(owner)
-    const plan = planClaim(replicaSet, this.#pods.inNamespaceOf(replicaSet).filter(isPodActive))
-    const owned = yield* claim(this.#scope, replicaSet, this.#keeping.resource, resources.pods, plan)
-    if (owned === undefined) return 'retry'
-    const failure = isBeingDeleted(replicaSet) ? undefined : yield* this.#manage(replicaSet, owned)
-    const updated = yield* this.#updateStatus(replicaSet, owned, failure)
-    return failure !== undefined || !updated ? 'retry' : 'done'
+    const tally = this.#tally(replicaSet)
+    if (tally.size > (replicaSet.spec.replicas ?? 1) || tally.hasClaims(this.#pods.orphansBeside(replicaSet)))
+      return yield* this.#syncEach(replicaSet)
+    // As upstream, what is created now is counted by the next sync.
+    const counts = tally.counts(this.#scope.ctx.clusterMs)
+    return yield* this.#report(replicaSet, counts, yield* this.#create(replicaSet, counts.replicas))
   }
 
-  *#manage(replicaSet: ReplicaSet, active: readonly Pod[]): Flow<Failure | undefined> {
-    const { create, remove } = planReplicas(replicaSet, active, this.#related(replicaSet), this.#scope.ctx.clusterMs)
-    if (create > 0) return (yield* this.#control.create(replicaSet, create, () => podOf(replicaSet, replicaSet.spec.template))).failure
-    if (remove.length > 0) return (yield* this.#control.remove(replicaSet, remove)).failure
-    return undefined
+  /** The sync that looks at each pod: some are to be adopted, released or deleted. */
+  *#syncEach(replicaSet: ReplicaSet): Flow<Reconciled> {
+    const plan = planClaim(replicaSet, this.#pods.claimable(replicaSet).filter(isPodActive))
+    const owned = yield* claim(this.#scope, replicaSet, this.#keeping.resource, resources.pods, plan)
+    if (owned === undefined) return 'retry'
+    const failure = (yield* this.#create(replicaSet, owned.length)) ?? (yield* this.#remove(replicaSet, owned))
+    // What was deleted just now is counted when the informer shows it.
+    const pods = owned.map(pod => this.#pods.informer.store.get(objectKey(pod.metadata)) ?? pod)
+    return yield* this.#report(replicaSet, new PodTally(replicaSet, pods).counts(this.#scope.ctx.clusterMs), failure)
+  }
+
+  #tally(replicaSet: ReplicaSet): PodTally {
+    const { namespace, uid, generation } = replicaSet.metadata
+    const known = this.#tallies.get(tallyKey(namespace, uid))
+    if (known !== undefined && known.generation === generation) return known
+    const tally = new PodTally(
+      replicaSet,
+      this.#pods.of(replicaSet).filter(({ metadata }) => metadata.namespace === namespace)
+    )
+    this.#tallies.set(tallyKey(namespace, uid), tally)
+    return tally
+  }
+
+  *#create(replicaSet: ReplicaSet, active: number): Flow<Failure | undefined> {
+    const count = podsToCreate(replicaSet, active)
+    if (count === 0 || isBeingDeleted(replicaSet)) return undefined
+    return (yield* this.#control.create(replicaSet, count, () => podOf(replicaSet, replicaSet.spec.template))).failure
+  }
+
+  *#remove(replicaSet: ReplicaSet, active: readonly Pod[]): Flow<Failure | undefined> {
+    if (isBeingDeleted(replicaSet)) return undefined
+    const surplus = podsToRemove(replicaSet, active, this.#related(replicaSet), this.#scope.ctx.clusterMs)
+    return surplus.length === 0 ? undefined : (yield* this.#control.remove(replicaSet, surplus)).failure
+  }
+
+  *#report(replicaSet: ReplicaSet, counts: PodCounts, failure: Failure | undefined): Flow<Reconciled> {
+    return (yield* this.#updateStatus(replicaSet, counts, failure)) && failure === undefined ? 'done' : 'retry'
   }
 
   /** The status is of the generation that was acted on, and goes onto the newest state of the owner. */
-  *#updateStatus(replicaSet: ReplicaSet, owned: readonly Pod[], failure: Failure | undefined): Flow<boolean> {
+  *#updateStatus(replicaSet: ReplicaSet, counts: PodCounts, failure: Failure | undefined): Flow<boolean> {
     const { ctx, client } = this.#scope
     const key = objectKey(replicaSet.metadata)
     const owner = this.#owners.store.get(key)
     if (owner === undefined || owner.metadata.uid !== replicaSet.metadata.uid) return true
     const { status: before } = this.#keeping.view(owner)
     const nowMs = ctx.clusterMs
-    // What was created or deleted just now is counted when the informer shows it.
-    const pods = owned.map(pod => this.#pods.informer.store.get(objectKey(pod.metadata)) ?? pod).filter(isPodActive)
-    const dueMs = nextAvailableMs(pods, replicaSet.spec.minReadySeconds ?? 0, nowMs)
-    if (dueMs !== undefined) this.#queue.addAwaited(key, dueMs - nowMs)
-    const status = replicaSetStatus({ ...replicaSet, ...(before && { status: before }) }, pods, failure, nowMs, formatTime(nowMs))
+    if (counts.nextAvailableMs !== undefined) this.#queue.addAwaited(key, Math.max(0, counts.nextAvailableMs - nowMs))
+    const status = replicaSetStatus({ ...replicaSet, ...(before && { status: before }) }, counts, failure, formatTime(nowMs))
     if (semanticEqual(before, status)) return true
     const result = yield* client.updateStatus<T>(this.#keeping.resource, { ...owner, status })
     return result.ok || result.error.reason === 'NotFound'
@@ -105,6 +146,9 @@ class ReplicasController<T extends ApiObject> {
     return this.#owners.store.byIndex('controller', controller.uid).flatMap(sibling => this.#pods.of(sibling))
   }
 }
+
+/** With the namespace: a pod of another one may name the owner's uid. */
+const tallyKey = (namespace = '', uid = ''): string => `${namespace}/${uid}`
 
 /** Its apiVersion and kind stay its own: pods name it as their owner. */
 const asReplicaSet = (controller: ReplicationController): ReplicaSet => {

@@ -66,7 +66,7 @@ class StatefulSetController {
   *#reconcile(key: string): Flow<Reconciled> {
     const set = this.#sets.store.get(key)
     if (set === undefined) return 'done'
-    const plan = planClaim(set, this.#pods.inNamespaceOf(set), pod => ordinalOf(pod, set) !== undefined)
+    const plan = planClaim(set, this.#pods.claimable(set), pod => ordinalOf(pod, set) !== undefined)
     const pods = yield* claim(this.#scope, set, resources.statefulSets, resources.pods, plan)
     const revisions = yield* this.#history.of(set)
     if (pods === undefined || revisions === undefined) return 'retry'

@@ -3,9 +3,11 @@
 import t from 'tap'
 import { planClaim } from '../../../../lib/kubernetes/controllers/pods/claim.js'
 import { slowStart } from '../../../../lib/kubernetes/controllers/pods/pod-control.js'
-import { nextAvailableMs } from '../../../../lib/kubernetes/controllers/pods/pod-state.js'
-import { planReplicas, replicaSetStatus } from '../../../../lib/kubernetes/controllers/replica-set/replica-set-plan.js'
+import { isPodActive, isPodAvailable, isPodReady, nextAvailableMs } from '../../../../lib/kubernetes/controllers/pods/pod-state.js'
+import { PodTally } from '../../../../lib/kubernetes/controllers/replica-set/pod-tally.js'
+import { podsToCreate, podsToRemove, replicaSetStatus } from '../../../../lib/kubernetes/controllers/replica-set/replica-set-plan.js'
 import type { Pod } from '../../../../lib/kubernetes/kinds/index.js'
+import { integerBelow, seededRandom } from '../../../../lib/runtime/std/index.js'
 import { now, nowMs, pod, replicaSet } from './objects.js'
 
 t.test('the order in which surplus pods go', async t => {
@@ -27,29 +29,67 @@ t.test('the order in which surplus pods go', async t => {
       [second, first]
     ]) {
       t.strictSame(
-        planReplicas(replicaSet(1), pods, pods, nowMs).remove.map(({ metadata }) => metadata.name),
+        podsToRemove(replicaSet(1), pods, pods, nowMs).map(({ metadata }) => metadata.name),
         [first.metadata.name],
         name
       )
     }
   }
   const crowd = [pod('a', { ready: 10, node: 'n2' }), pod('b', { ready: 10, node: 'n1' }), pod('c', { ready: 10, node: 'n1' })]
-  t.hasStrict(planReplicas(replicaSet(2), crowd, crowd, nowMs).remove, [{ metadata: { name: 'b' } }], 'doubled up on a node first')
+  t.hasStrict(podsToRemove(replicaSet(2), crowd, crowd, nowMs), [{ metadata: { name: 'b' } }], 'doubled up on a node first')
 })
 
 t.test('how many pods to create, in which batches', async t => {
-  t.strictSame(planReplicas(replicaSet(5), [pod('a')], [], nowMs), { create: 4, remove: [] })
-  t.equal(planReplicas(replicaSet(2000), [], [], nowMs).create, 500)
-  t.equal(planReplicas(replicaSet(0), [pod('a'), pod('b')], [], nowMs).remove.length, 2)
+  t.strictSame([podsToCreate(replicaSet(5), 1), podsToRemove(replicaSet(5), [pod('a')], [], nowMs)], [4, []])
+  t.equal(podsToCreate(replicaSet(1), 2), 0)
+  t.equal(podsToCreate(replicaSet(2000), 0), 500)
+  t.equal(podsToRemove(replicaSet(0), [pod('a'), pod('b')], [], nowMs).length, 2)
   t.strictSame(slowStart(10), [1, 2, 4, 3])
   t.strictSame(slowStart(0), [])
+})
+
+t.test('a tally follows pods that come, change and go', async t => {
+  const random = seededRandom(1)
+  const pick = <T>(...list: readonly T[]): T => list[integerBelow(random, list.length)] as T
+  const set = replicaSet(4)
+  set.spec = { ...set.spec, minReadySeconds: 30 }
+  const tally = new PodTally(set, [])
+  const pods = new Map<string, Pod>()
+  const said: unknown[] = []
+  const counted: unknown[] = []
+  for (let step = 0; step < 300; step++) {
+    const name = pick('a', 'b', 'c', 'd')
+    const labels = pick<Record<string, string>>({ app: 'web' }, { app: 'web' }, {})
+    const one = pod(name, { ...pick({}, { ready: 10 }, { ready: 20 }, { ready: 100 }), ...pick({}, {}, { deleted: true }), labels })
+    if (random() < 0.2) {
+      pods.delete(name)
+      tally.delete(one)
+    } else {
+      pods.set(name, one)
+      tally.set(one)
+    }
+    const active = [...pods.values()].filter(isPodActive)
+    const labeled = active.filter(({ metadata }) => metadata.labels?.app === 'web')
+    said.push({ ...tally.counts(nowMs), hasClaims: tally.hasClaims([]) })
+    counted.push({
+      replicas: active.length,
+      fullyLabeledReplicas: labeled.length,
+      readyReplicas: active.filter(isPodReady).length,
+      availableReplicas: active.filter(its => isPodAvailable(its, 30, nowMs)).length,
+      nextAvailableMs: nextAvailableMs(active, 30, nowMs),
+      hasClaims: labeled.length < active.length
+    })
+  }
+  t.equal(JSON.stringify(said), JSON.stringify(counted))
 })
 
 t.test('a replica set counts its pods', async t => {
   const set = { ...replicaSet(4), status: { replicas: 0 } }
   set.spec = { ...set.spec, minReadySeconds: 30 }
   const pods = [pod('a', { ready: 100 }), pod('b', { ready: 10 }), pod('c'), pod('d', { ready: 100, labels: {} })]
-  t.strictSame(replicaSetStatus(set, pods, undefined, nowMs, now), {
+  const counts = new PodTally(set, pods).counts(nowMs)
+  t.equal(counts.nextAvailableMs, nowMs + 20_000)
+  t.strictSame(replicaSetStatus(set, counts, undefined, now), {
     replicas: 4,
     fullyLabeledReplicas: 3,
     readyReplicas: 3,
@@ -57,9 +97,9 @@ t.test('a replica set counts its pods', async t => {
     observedGeneration: 1
   })
   t.equal(nextAvailableMs(pods, set.spec.minReadySeconds ?? 0, nowMs), nowMs + 20_000)
-  const failed = replicaSetStatus(set, [], { reason: 'FailedCreate', message: 'no' }, nowMs, now)
+  const failed = replicaSetStatus(set, counts, { reason: 'FailedCreate', message: 'no' }, now)
   t.hasStrict(failed.conditions, [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'no' }])
-  t.notOk('conditions' in replicaSetStatus({ ...set, status: failed }, [], undefined, nowMs, now))
+  t.notOk('conditions' in replicaSetStatus({ ...set, status: failed }, counts, undefined, now))
 })
 
 t.test('claims', async t => {

@@ -1,0 +1,81 @@
+// PodTally: counts the active pods of one replica set as they come, change and go, so that a sync need not look at each.
+//
+// It counts by the spec that it was made with: another generation of the replica set needs another tally.
+
+import type { Pod, ReplicaSet } from '../../kinds/index.js'
+import { matchesLabels, type Selector, selectorOf, selectorOfMap } from '../../object/index.js'
+import { availableAtMs, isPodActive, isPodReady } from '../pods/pod-state.js'
+
+export interface PodCounts {
+  readonly replicas: number
+  readonly fullyLabeledReplicas: number
+  readonly readyReplicas: number
+  readonly availableReplicas: number
+  /** When the next ready pod becomes available; undefined if none will. */
+  readonly nextAvailableMs: number | undefined
+}
+
+export class PodTally {
+  readonly generation: number | undefined
+  readonly #selector: Selector
+  readonly #templateLabels: Selector
+  readonly #minReadySeconds: number
+  readonly #pods = new Map<string | undefined, Pod>() // By name, as they were counted.
+  readonly #availableAt = new Map<number, number>() // How many pods are available from each time on. Times are whole seconds.
+  #unselected = 0
+  #fullyLabeled = 0
+  #ready = 0
+
+  constructor({ metadata, spec }: ReplicaSet, pods: readonly Pod[]) {
+    this.generation = metadata.generation
+    this.#selector = selectorOf(spec.selector)
+    this.#templateLabels = selectorOfMap(spec.template.metadata?.labels)
+    this.#minReadySeconds = spec.minReadySeconds ?? 0
+    for (const pod of pods) this.set(pod)
+  }
+
+  get size(): number {
+    return this.#pods.size
+  }
+
+  /** Whether the replica set has a pod to release, or one of these to adopt. */
+  hasClaims(orphans: readonly Pod[]): boolean {
+    return this.#unselected > 0 || orphans.some(pod => isPodActive(pod) && matchesLabels(this.#selector, pod.metadata.labels))
+  }
+
+  set(pod: Pod): void {
+    this.delete(pod)
+    if (!isPodActive(pod)) return
+    this.#pods.set(pod.metadata.name, pod)
+    this.#count(pod, 1)
+  }
+
+  delete({ metadata }: Pod): void {
+    const counted = this.#pods.get(metadata.name)
+    if (counted === undefined) return
+    this.#pods.delete(metadata.name)
+    this.#count(counted, -1)
+  }
+
+  counts(nowMs: number): PodCounts {
+    let availableReplicas = 0
+    let nextAvailableMs: number | undefined
+    for (const [atMs, count] of this.#availableAt) {
+      if (atMs <= nowMs) availableReplicas += count
+      else nextAvailableMs = Math.min(nextAvailableMs ?? atMs, atMs)
+    }
+    return { replicas: this.size, fullyLabeledReplicas: this.#fullyLabeled, readyReplicas: this.#ready, availableReplicas, nextAvailableMs }
+  }
+
+  #count(pod: Pod, sign: 1 | -1): void {
+    const { labels } = pod.metadata
+    if (!matchesLabels(this.#selector, labels)) this.#unselected += sign
+    if (matchesLabels(this.#templateLabels, labels)) this.#fullyLabeled += sign
+    if (isPodReady(pod)) this.#ready += sign
+    const atMs = availableAtMs(pod, this.#minReadySeconds)
+    if (atMs === undefined) return
+    const count = (this.#availableAt.get(atMs) ?? 0) + sign
+    if (count === 0) this.#availableAt.delete(atMs)
+    else this.#availableAt.set(atMs, count)
+  }
+}
