@@ -4,11 +4,13 @@ import type { ClusterShape } from './shape.js'
 
 /** The first nodes are those that people look at and break: what one of them does holds nobody up. */
 const nodesAlone = 8
+/** With more simulated nodes than this, none is alone: eight threads would take 120 MB, and a simulated node runs nobody's program. */
+const simulatedAloneUpTo = 100
 /**
- * Of those after them: a thread for each would take 13 MB and 60 ms. Each compiles the same code anew: a pod costs a seventh less where a thousand
- * simulated nodes have four threads than where they have ten.
+ * Of the others: a thread for each would take 13 MB and 60 ms, and each thread compiles the same code anew. A thousand simulated kubelets
+ * have less to do than the API server's one thread.
  */
-const nodesPerThread = { simulated: 250, others: 100 } as const
+const nodesPerThread = { simulated: 1000, others: 100 } as const
 
 /** The nodes whose kubelets share a thread with this one's, from 0; undefined: it has its own. */
 export function matesOf(
@@ -16,9 +18,10 @@ export function matesOf(
   { hasThreads }: { readonly hasThreads?: boolean },
   index: number
 ): { readonly first: number; readonly last: number } | undefined {
-  if (index < nodesAlone || index >= nodes || hasThreads !== true) return undefined
+  const alone = runtime === 'simulated' && nodes > simulatedAloneUpTo ? 0 : nodesAlone
+  if (index < alone || index >= nodes || hasThreads !== true) return undefined
   const count = runtime === 'simulated' ? nodesPerThread.simulated : nodesPerThread.others
-  const first = index - ((index - nodesAlone) % count)
+  const first = index - ((index - alone) % count)
   return { first, last: Math.min(first + count, nodes) - 1 }
 }
 

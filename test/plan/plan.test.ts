@@ -20,9 +20,11 @@ t.test('which node shares its thread', async t => {
     [{ nodes: 20 }, 'worker-20/kubelet', 'root/kubelet-9-20'],
     [{ nodes: 20 }, 'worker-20/kube-proxy', 'root/kube-proxy-9-20'],
     [{ nodes: 20 }, 'worker-20/containers', 'worker-20/containers'],
-    [{ nodes: 1000, runtime: 'simulated' }, 'worker-258/kubelet', 'root/kubelet-9-258'],
-    [{ nodes: 1000, runtime: 'simulated' }, 'worker-259/kubelet', 'root/kubelet-259-508'],
-    [{ nodes: 1000, runtime: 'simulated' }, 'worker-1000/kubelet', 'root/kubelet-759-1000'],
+    [{ nodes: 100, runtime: 'simulated' }, 'worker-8/kubelet', 'worker-8/kubelet'],
+    [{ nodes: 100, runtime: 'simulated' }, 'worker-9/kubelet', 'root/kubelet-9-100'],
+    [{ nodes: 101, runtime: 'simulated' }, 'worker-1/kubelet', 'root/kubelet-1-101'],
+    [{ nodes: 1200, runtime: 'simulated' }, 'worker-1000/kubelet', 'root/kubelet-1-1000'],
+    [{ nodes: 1200, runtime: 'simulated' }, 'worker-1001/kubelet', 'root/kubelet-1001-1200'],
     [{ nodes: 254 }, 'worker-109/kubelet', 'root/kubelet-109-208']
   ]
   for (const [shape, address, thread] of cases) t.equal(threadOf(shape, address), thread, `${address} of ${shape.nodes}`)
