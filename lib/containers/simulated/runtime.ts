@@ -6,7 +6,7 @@
 import type { ClientContext } from '../../kubernetes/client/index.js'
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import {
-  type ContainerConfig,
+  type BareConfig,
   type ContainerExit,
   type ContainerReport,
   type ContainerRuntime,
@@ -127,7 +127,11 @@ export class SimulatedRuntime implements ContainerRuntime {
     return done({ ok: true, value: undefined })
   }
 
-  *start(config: ContainerConfig): Flow<Outcome<ContainerReport>> {
+  start(config: BareConfig): Flow<Outcome<ContainerReport>> {
+    return this.startBare(config)
+  }
+
+  *startBare(config: BareConfig): Flow<Outcome<ContainerReport>> {
     if (this.#options.startDelayMs > 0) yield* delay(this.#options.startDelayMs)
     const report: ContainerReport = { config, phase: 'running', startedAtMs: this.#ctx.clusterMs, notes: [] }
     if (config.crashCode !== undefined)

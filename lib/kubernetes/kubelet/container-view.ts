@@ -49,6 +49,19 @@ export const newContainerView: ContainerView = {
   unhealthy: undefined
 }
 
+/** Written out, so that all views have one shape: V8 gives a spread's result a new one, and is slow to make it. */
+export const copyOfView = (view: ContainerView): ContainerView => ({
+  run: view.run,
+  last: view.last,
+  restartCount: view.restartCount,
+  waiting: view.waiting,
+  busy: view.busy,
+  retryAtMs: view.retryAtMs,
+  started: view.started,
+  ready: view.ready,
+  unhealthy: view.unhealthy
+})
+
 export interface PodView {
   readonly containers: ReadonlyMap<string, ContainerView> // Init containers too: names are unique in a pod.
   readonly podIp: string | undefined
@@ -77,11 +90,10 @@ export const isSidecar = (container: Container): boolean => container.restartPol
 export const viewOf = (view: PodView, name: string): ContainerView => view.containers.get(name) ?? newContainerView
 
 /** Those that are added to a pod to look into it run once, and nobody waits for them. */
-export const containersOf = ({ spec }: Pod): readonly Container[] => [
-  ...(spec.initContainers ?? []),
-  ...spec.containers,
-  ...(spec.ephemeralContainers ?? [])
-]
+export const containersOf = ({ spec }: Pod): readonly Container[] =>
+  spec.initContainers === undefined && spec.ephemeralContainers === undefined
+    ? spec.containers
+    : [...(spec.initContainers ?? []), ...spec.containers, ...(spec.ephemeralContainers ?? [])]
 
 export const isEphemeral = ({ spec }: Pod, name: string): boolean => spec.ephemeralContainers?.some(one => one.name === name) === true
 

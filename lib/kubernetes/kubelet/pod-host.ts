@@ -73,19 +73,12 @@ export interface Subject {
 /** What an event is about: a pod, or a container of it by its field path. */
 export function subjectOf({ pod, container, init }: Subject): ObjectReference {
   const { namespace = '', name = '', uid = '', resourceVersion } = pod.metadata
-  return {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    namespace,
-    name,
-    uid,
-    ...(resourceVersion === undefined ? {} : { resourceVersion }),
-    ...(container === undefined
-      ? {}
-      : {
-          fieldPath: `spec.${init === true ? 'initContainers' : isEphemeral(pod, container.name) ? 'ephemeralContainers' : 'containers'}{${container.name}}`
-        })
-  }
+  const reference: ObjectReference = { apiVersion: 'v1', kind: 'Pod', namespace, name, uid }
+  if (resourceVersion !== undefined) reference.resourceVersion = resourceVersion
+  if (container === undefined) return reference
+  const list = init === true ? 'initContainers' : isEphemeral(pod, container.name) ? 'ephemeralContainers' : 'containers'
+  reference.fieldPath = `spec.${list}{${container.name}}`
+  return reference
 }
 
 /** `web_default(uid)`: how upstream's messages name a pod. */

@@ -74,10 +74,16 @@ export interface ContainerConfig {
   /** Of a simulated container: when it exits by itself, and how. */
   readonly script: ExitScript | undefined
   /** A fault has it exit with this code before its program begins. */
-  readonly crashCode?: number
+  readonly crashCode?: number | undefined
   /** Of a simulated container: its kubelet's own, by which an API server knows for whom it speaks. */
   readonly kubeletCertificate?: KeyPair | undefined
 }
+
+/** All that a runtime without programs needs of a config. */
+export type BareConfig = Pick<
+  ContainerConfig,
+  'id' | 'pod' | 'name' | 'attempt' | 'init' | 'image' | 'imageId' | 'imageAsked' | 'script' | 'crashCode'
+>
 
 export interface PodIdentity {
   readonly namespace: string

@@ -9,7 +9,7 @@ import type { SocketAddress, Transport } from '../../io/sockets/index.js'
 import type { Flow, Outcome, Ref, Stream } from '../../runtime/actor/index.js'
 import type { Written } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
-import type { ContainerConfig, ContainerResources, KeyPair, PodIdentity, SandboxConfig, VolumeFiles } from './runtime-config.js'
+import type { BareConfig, ContainerConfig, ContainerResources, KeyPair, PodIdentity, SandboxConfig, VolumeFiles } from './runtime-config.js'
 
 export type * from './runtime-config.js'
 
@@ -239,6 +239,8 @@ export interface ContainerRuntime {
   /** The ids of containers whose pods are not among these uids. */
   orphans(known: ReadonlySet<string>): readonly string[]
   start(config: ContainerConfig): Flow<Outcome<ContainerReport>>
+  /** In place of `start`, without the capability `programs`: nobody would read the rest of the config. */
+  startBare?(config: BareConfig): Flow<Outcome<ContainerReport>>
   /** Undefined: its own stop signal. */
   stop(id: string, signal: SignalName | undefined): void
   /** A fault has it exit at once, with that code. */

@@ -8,7 +8,7 @@ import { expand } from '../inputs/environment.js'
 import { capacityDefault } from '../node/status.js'
 import type { DeviceGifts } from '../plugins/device-plugins/messages.js'
 import { type PodHost, podText } from '../pod-host.js'
-import type { ContainerConfig, ExitScript, Mount, PulledImage, Sight, VolumeFiles } from '../runtime.js'
+import type { BareConfig, ContainerConfig, ExitScript, Mount, PulledImage, Sight, VolumeFiles } from '../runtime.js'
 import { imageFiles } from '../volumes/image-volume.js'
 import { isKept, wholeNode } from '../volumes/volumes.js'
 import { hostnameOf, hostsFile } from './hosts-file.js'
@@ -29,23 +29,28 @@ export interface ConfigRequest {
 
 type Env = Readonly<Record<string, string>>
 
+export const bareConfig = (host: PodHost, { pod, container, init, attempt, podIp }: ConfigRequest, pulled: PulledImage): BareConfig => ({
+  id: newContainerId(host.ctx.random),
+  pod: podIdentity(pod, podIp, host.facts.name),
+  name: container.name,
+  attempt,
+  init,
+  image: pulled.image,
+  imageId: pulled.imageId,
+  imageAsked: container.image ?? '',
+  script: isSidecar(container) ? undefined : scriptOf(pod, init),
+  crashCode: host.faults.crashCode(pod, container)
+})
+
 export function containerConfig(host: PodHost, request: ConfigRequest, pulled: PulledImage, env: Env): ContainerConfig {
-  const { pod, container, init, attempt, podIp } = request
+  const { pod, container, podIp } = request
   const { spec } = pod
-  const identity = podIdentity(pod, podIp, host.facts.name)
-  const { uid, hostname } = identity
+  const bare = bareConfig(host, request, pulled)
+  const { uid, hostname } = bare.pod
   const sight = sightOf(pod, container.name)
-  const crashCode = host.faults.crashCode(pod, container)
   return {
-    id: newContainerId(host.ctx.random),
-    pod: identity,
-    name: container.name,
-    attempt,
-    init,
-    image: pulled.image,
-    imageId: pulled.imageId,
+    ...bare,
     podImages: containersOf(pod).map(({ image = '' }) => image),
-    imageAsked: container.image ?? '',
     command: container.command?.map(text => expand(text, env)),
     args: container.args?.map(text => expand(text, env)),
     env: { HOSTNAME: hostname, ...env },
@@ -77,8 +82,6 @@ export function containerConfig(host: PodHost, request: ConfigRequest, pulled: P
     readOnlyRootFilesystem: container.securityContext?.readOnlyRootFilesystem === true,
     terminationMessagePath: container.terminationMessagePath ?? '/dev/termination-log',
     terminationMessagePolicy: container.terminationMessagePolicy ?? 'File',
-    script: isSidecar(container) ? undefined : scriptOf(pod, init),
-    ...(crashCode !== undefined && { crashCode }),
     ...(pulled.simulated && pulled.kubeletCertificate && { kubeletCertificate: pulled.kubeletCertificate })
   }
 }
@@ -116,7 +119,7 @@ function mounted({ pod, container, volumes }: ConfigRequest, env: Env, hasProc: 
     const { mountPropagation = 'None', recursiveReadOnly = 'Disabled' } = more
     const volume = (pod.spec.volumes ?? []).find(one => one.name === name)
     const files = volume && volumes.find(one => one.of === name)
-    if (volume === undefined || files === undefined) continue // Of a simulated container.
+    if (volume === undefined || files === undefined) continue
     const subPath = subPathExpr === undefined ? plain : expand(subPathExpr, env)
     const isFrozen = !isKept(volume) && volume.image === undefined && subPath !== undefined && subPath !== ''
     const own = isFrozen ? { ...files, name: `${files.name}/${container.name}`, isFrozen } : files
@@ -209,8 +212,8 @@ function runAs(pod: Pod, container: Container, pulled: PulledImage): ContainerCo
 
 /** Why the container may not run as the user it would run as (upstream's verifyRunAsNonRoot); undefined: it may. */
 export function rootRefusal(pod: Pod, container: Container, imageUser: string | undefined): string | undefined {
-  const { runAsNonRoot, runAsUser } = securityOf(pod, container)
-  if (runAsNonRoot !== true) return undefined
+  if ((container.securityContext?.runAsNonRoot ?? pod.spec.securityContext?.runAsNonRoot) !== true) return undefined
+  const { runAsUser } = securityOf(pod, container)
   const where = `(pod: "${podText(pod)}", container: ${container.name})`
   if (runAsUser !== undefined) return runAsUser === 0 ? `container's runAsUser breaks non-root policy ${where}` : undefined
   if (imageUser === undefined) return undefined
@@ -240,10 +243,11 @@ export function scriptOf({ metadata }: Pod, init: boolean): ExitScript | undefin
 }
 
 function newContainerId(random: () => number): string {
-  let hex = ''
-  for (let i = 0; i < 8; i++)
-    hex += Math.floor(random() * 0x100000000)
-      .toString(16)
-      .padStart(8, '0')
-  return `kabuki://${hex}`
+  const parts = ['kabuki://']
+  // With a leading 1, which keeps the zeros. Sixteen bits at a time are small integers, whose digits come several times faster.
+  for (let i = 0; i < 8; i++) {
+    const bits = Math.floor(random() * 0x100000000)
+    parts.push((0x10000 | (bits >>> 16)).toString(16).slice(1), (0x10000 | (bits & 0xffff)).toString(16).slice(1))
+  }
+  return parts.join('')
 }

@@ -10,7 +10,7 @@ import { fetchEnvironment } from '../inputs/pod-inputs.js'
 import { type PodHost, podText, subjectOf } from '../pod-host.js'
 import type { PulledImage } from '../runtime.js'
 import { hasPath, imageFiles } from '../volumes/image-volume.js'
-import { type ConfigRequest, containerConfig, nameRefusal, rootRefusal, subPathRefusal } from './config.js'
+import { bareConfig, type ConfigRequest, containerConfig, nameRefusal, rootRefusal, subPathRefusal } from './config.js'
 import { annotateHostPorts } from './host-ports.js'
 import { configRetryMs, givenUp, type PullBackOff, type PullFailure, pullImage } from './image-pull.js'
 import { runOf } from './recovery.js'
@@ -45,7 +45,8 @@ export function* startContainer(host: PodHost, asked: StartRequest): Flow<StartR
     : environment.message
   if (!environment.ok || refusal !== undefined)
     return failed(host, request, 'CreateContainerConfigError', withAdvice(host.runtime, pod.metadata.namespace ?? '', refusal ?? ''))
-  const started = yield* host.runtime.start(containerConfig(host, { ...request, volumes }, pulled, environment.env))
+  const started = yield* host.runtime.startBare?.(bareConfig(host, request, pulled)) ??
+    host.runtime.start(containerConfig(host, { ...request, volumes }, pulled, environment.env))
   if (!started.ok)
     return failed(host, request, started.error.code === 'unfit' ? 'CreateContainerConfigError' : 'RunContainerError', started.error.detail)
   const subject = subjectOf({ pod, container, init })
@@ -56,7 +57,7 @@ export function* startContainer(host: PodHost, asked: StartRequest): Flow<StartR
   else host.recorder.event(subject, 'Normal', 'Started', `Started container ${container.name}`)
   for (const note of notes) host.recorder.event(subject, 'Normal', 'StandIn', note)
   for (const { type, reason, message } of events) host.recorder.event(subject, type, reason, message)
-  host.ctx.run(annotateHostPorts(host, pod, started.value))
+  if (started.value.moved !== undefined) host.ctx.run(annotateHostPorts(host, pod, started.value))
   return { ok: true, run: runOf(started.value) }
 }
 

@@ -34,7 +34,7 @@ interface Stopping {
 export class ContainerStops {
   readonly #host: PodHost
   readonly #owner: ContainerStopsOwner
-  readonly #stopping = new Map<string, Stopping>() // By the container's name.
+  #stopping: Map<string, Stopping> | undefined // By the container's name, from the first stop on.
 
   constructor(host: PodHost, owner: ContainerStopsOwner) {
     this.#host = host
@@ -48,6 +48,7 @@ export class ContainerStops {
     const timeoutMs = graceMs(pod, container, why, ending?.graceSeconds)
     const hook = container.lifecycle?.preStop
     const stopping = { why, killAtMs: this.#host.ctx.clusterMs + timeoutMs, hooked: false, told: false }
+    this.#stopping ??= new Map()
     this.#stopping.set(container.name, stopping)
     if (hook === undefined && this.#delayMs === 0) stopping.hooked = true
     else this.#owner.track(this.#host.ctx.run(this.#preStop({ container, init }, id, stopping, hook, timeoutMs)))
@@ -55,8 +56,8 @@ export class ContainerStops {
 
   /** Its run is over. Answers why it was to end; undefined: it ended by itself. */
   end(name: string): Stop['why'] | undefined {
-    const why = this.#stopping.get(name)?.why
-    this.#stopping.delete(name)
+    const why = this.#stopping?.get(name)?.why
+    this.#stopping?.delete(name)
     return why
   }
 
@@ -64,7 +65,7 @@ export class ContainerStops {
   run(records: Iterable<ContainerRecord>, view: PodView, nowMs: number): number {
     let wakeAtMs = Number.POSITIVE_INFINITY
     for (const { container } of records) {
-      const stopping = this.#stopping.get(container.name)
+      const stopping = this.#stopping?.get(container.name)
       const run = this.#owner.view(container.name)?.run
       if (stopping === undefined || run?.phase !== 'running') continue
       // A second deletion may shorten the grace.
@@ -85,7 +86,7 @@ export class ContainerStops {
   /** What is left of their grace. A simulated container ends at its signal, and never needs it. */
   delays(records: Iterable<ContainerRecord>, nowMs: number): Delay[] {
     return [...records].flatMap(({ container }) => {
-      const stopping = this.#stopping.get(container.name)
+      const stopping = this.#stopping?.get(container.name)
       return stopping === undefined || isSimulated(this.#host, container) ? [] : [{ inMs: stopping.killAtMs - nowMs }]
     })
   }
@@ -108,7 +109,7 @@ export class ContainerStops {
     const { pod, podIp } = this.#owner
     if (hook !== undefined) yield* runHook(this.#host, { pod, container, init, id, podIp }, 'PreStop', hook, timeoutMs)
     if (this.#delayMs > 0) yield* delay(this.#delayMs)
-    if (this.#stopping.get(container.name) !== stopping) return
+    if (this.#stopping?.get(container.name) !== stopping) return
     stopping.hooked = true
     this.#owner.sync()
   }

@@ -5,7 +5,7 @@
 
 import type { Delay, Flow } from '../../../runtime/actor/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
-import { type ContainerView, isFollowed, newContainerView, type PodEnding, type PodView } from '../container-view.js'
+import { type ContainerView, copyOfView, isFollowed, newContainerView, type PodEnding, type PodView } from '../container-view.js'
 import { addRecords, type ContainerRecord, renewed } from '../containers/record.js'
 import { exitOf, inNewSandbox, recovered } from '../containers/recovery.js'
 import { crashBackOffText, startContainer } from '../containers/start.js'
@@ -34,7 +34,7 @@ export class PodContainers {
   readonly #stops: ContainerStops
   readonly #records = new Map<string, ContainerRecord>()
   readonly views: Map<string, ContainerView>
-  readonly #early = new Map<string, ContainerReport>() // Exits heard of before their start was answered.
+  #early: Map<string, ContainerReport> | undefined // Exits heard of before their start was answered.
   #keptIds: string[] = []
 
   constructor(host: PodHost, owner: PodContainersOwner, reports: readonly ContainerReport[]) {
@@ -55,7 +55,7 @@ export class PodContainers {
   }
 
   set(name: string, change: Partial<ContainerView>): void {
-    this.views.set(name, { ...(this.views.get(name) ?? newContainerView), ...change })
+    this.views.set(name, Object.assign(copyOfView(this.views.get(name) ?? newContainerView), change))
     this.#owner.changed()
   }
 
@@ -115,7 +115,17 @@ export class PodContainers {
     const { init, pullBackOff } = record
     const isWanted = (): boolean => this.#owner.ending === undefined && record.container.image === container.image
     const latest = () => ({ pod: this.#pod, container: record.container, volumes: sandbox.files })
-    const request = { ...latest(), container, init, attempt, podIp: this.#owner.podIp, pullBackOff, isWanted, latest }
+    const request = {
+      pod: this.#pod,
+      container,
+      volumes: sandbox.files,
+      init,
+      attempt,
+      podIp: this.#owner.podIp,
+      pullBackOff,
+      isWanted,
+      latest
+    }
     const result = yield* startContainer(this.#host, request)
     if (!result.ok) {
       if (result.pullBackOff !== undefined) record.pullBackOff = result.pullBackOff
@@ -124,7 +134,14 @@ export class PodContainers {
     if (run !== undefined) record.crashBackOff = tried(record.crashBackOff, run.finishedAtMs ?? run.startedAtMs, this.#host.crashPace)
     record.pullBackOff = undefined
     this.#keep(result.run.id, (run ?? view.last)?.id)
-    this.#began(record, { run: result.run, last: run ?? view.last, restartCount: attempt, waiting: undefined, busy: undefined })
+    this.#began(record, {
+      run: result.run,
+      last: run ?? view.last,
+      restartCount: attempt,
+      waiting: undefined,
+      busy: undefined,
+      retryAtMs: 0
+    })
     if (container.lifecycle?.postStart !== undefined && result.run.phase === 'running') yield* this.#postStart(record, result.run.id)
   }
 
@@ -132,7 +149,7 @@ export class PodContainers {
   #keep(id: string, previous: string | undefined): void {
     const shown = new Set([previous, ...[...this.views.values()].map(({ run }) => run?.id)])
     for (const old of this.#keptIds) if (!shown.has(old)) this.#host.runtime.remove(old)
-    this.#keptIds = [...this.#keptIds.filter(old => shown.has(old)), id]
+    this.#keptIds = this.#keptIds.filter(old => shown.has(old)).concat(id)
   }
 
   #began(record: ContainerRecord, change: Partial<ContainerView>): void {
@@ -140,9 +157,10 @@ export class PodContainers {
     const { run } = change
     const running = run?.phase === 'running'
     const health = running ? this.#probes.begin(record, run.startedAtMs) : { started: false, ready: false, unhealthy: undefined }
-    this.set(name, { ...change, ...health, retryAtMs: 0 })
-    const early = run === undefined ? undefined : this.#early.get(run.id)
-    this.#early.clear()
+    this.set(name, change)
+    this.set(name, health)
+    const early = run === undefined ? undefined : this.#early?.get(run.id)
+    this.#early = undefined
     if (running && early !== undefined) this.exited(early)
     else if (run?.phase === 'exited' && isFollowed(this.#pod, record.container, run.exitCode ?? 0))
       this.#backOff(record, run.finishedAtMs ?? this.#nowMs)
@@ -190,8 +208,8 @@ export class PodContainers {
     const record = this.#records.get(name)
     const view = this.views.get(name)
     if (record === undefined || view === undefined || report.exit === undefined) return
-    if (view.run?.id !== id) return void this.#early.set(id, report)
-    if (view.run.phase === 'running') this.#ended(record, report.exit)
+    if (view.run?.id !== id) this.#early = (this.#early ?? new Map()).set(id, report)
+    else if (view.run.phase === 'running') this.#ended(record, report.exit)
   }
 
   #ended(record: ContainerRecord, exit: ContainerExit): void {

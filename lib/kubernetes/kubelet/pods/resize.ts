@@ -51,7 +51,7 @@ export class PodAllocation {
   refusal: ResizeRefusal | undefined
   #given: Allocation
   /** What runs have that still have to end for it, or whose runtime has not changed it yet; by container. */
-  readonly #kept = new Map<string, { readonly run: string; readonly resources: ResourceRequirements | undefined }>()
+  #kept: Map<string, { readonly run: string; readonly resources: ResourceRequirements | undefined }> | undefined
   readonly #host: Host
   readonly #changed: () => void
 
@@ -68,7 +68,7 @@ export class PodAllocation {
 
   /** What that run of a container has, if that is not what its container is given. */
   keptBy(container: string, run: string | undefined): { readonly resources: ResourceRequirements | undefined } | undefined {
-    const kept = this.#kept.get(container)
+    const kept = this.#kept?.get(container)
     return run !== undefined && kept?.run === run ? kept : undefined
   }
 
@@ -78,10 +78,10 @@ export class PodAllocation {
     const changed = toResize(pod, this.#given)
     const before = this.refusal
     this.refusal = changed.length === 0 ? undefined : this.#host.resize(pod)
-    const about = subjectOf({ pod })
     if (this.refusal !== undefined) {
       const { reason, message } = this.refusal
-      if (before?.message !== message) this.#host.recorder.event(about, 'Warning', `Resize${reason}`, `Pod resize ${reason}: ${message}`)
+      if (before?.message !== message)
+        this.#host.recorder.event(subjectOf({ pod }), 'Warning', `Resize${reason}`, `Pod resize ${reason}: ${message}`)
       return []
     }
     if (changed.length === 0) return []
@@ -89,6 +89,7 @@ export class PodAllocation {
     this.#given = new Map(containersOf(pod).map(({ name, resources }) => [name, resources]))
     const running = changed.filter(({ name }) => containers.get(name)?.run?.phase === 'running')
     const restarted = running.filter(container => isRestartedFor(container, old.get(container.name)))
+    this.#kept ??= new Map()
     for (const { name } of running) {
       const run = containers.get(name)?.run?.id ?? ''
       if (this.keptBy(name, run) === undefined) this.#kept.set(name, { run, resources: old.get(name) })
@@ -103,10 +104,10 @@ export class PodAllocation {
     const { runtime, recorder } = this.#host
     for (const container of containers) {
       const { name } = container
-      const id = this.#kept.get(name)?.run ?? ''
+      const id = this.#kept?.get(name)?.run ?? ''
       const resized = yield* runtime.resize({ id, uid: pod.metadata.uid ?? '', name, resources: resourcesOf(pod, container) })
       if (!resized.ok) return recorder.event(subjectOf({ pod }), 'Warning', 'ResizeError', `Pod resize error: ${resized.error.detail}`)
-      this.#kept.delete(name)
+      this.#kept?.delete(name)
       this.#changed()
     }
     recorder.event(subjectOf({ pod }), 'Normal', 'ResizeCompleted', completedText(pod))

@@ -29,7 +29,7 @@ export class PodWorker {
   readonly #writer: StatusWriter
   readonly #sandbox: PodSandbox
   readonly #allocation: PodAllocation
-  readonly #runs = new Set<Running>()
+  #runs: Set<Running> | undefined
   #pod: Pod
   #startedAtMs: number
   #startDelayMs: number // Before its first container only.
@@ -281,7 +281,7 @@ export class PodWorker {
   }
 
   #release(): void {
-    for (const run of this.#runs) run.cancel()
+    for (const run of this.#runs ?? []) run.cancel()
     this.containers.removeAll()
     this.#sandbox.remove()
     this.#host.released(this.uid)
@@ -302,7 +302,9 @@ export class PodWorker {
   }
 
   track(run: Running): void {
+    if (run.done) return
+    this.#runs ??= new Set()
     for (const old of this.#runs) if (old.done) this.#runs.delete(old)
-    if (!run.done) this.#runs.add(run)
+    this.#runs.add(run)
   }
 }

@@ -8,7 +8,7 @@ import { preemption } from '../admission/preemption.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
 import type { DevicePlugins } from '../plugins/device-plugins/device-plugins.js'
 import type { PodFault } from '../pod-faults.js'
-import type { NodeHost } from '../pod-host.js'
+import type { PodHost } from '../pod-host.js'
 import { ProbeTally } from '../probes/tally.js'
 import type { ContainerReport, ContainerRuntime } from '../runtime.js'
 import { VolumeRemains } from '../volumes/remains.js'
@@ -19,7 +19,7 @@ export class PodWorkers {
   readonly #ctx: ClientContext
   readonly #workers = new Map<string, PodWorker>()
   readonly #queue: WorkQueue
-  readonly #host: NodeHost
+  readonly #host: PodHost
   readonly #admission: PodAdmission
   readonly #arm: (delayMs: number) => void
   #armedForMs = Number.POSITIVE_INFINITY
@@ -27,7 +27,7 @@ export class PodWorkers {
   /** `arm`: has `wake` called after that much time of the cluster's clock, in place of what was armed before. */
   constructor(
     ctx: ClientContext,
-    host: Omit<NodeHost, 'load' | 'startedMs' | 'remains' | 'probed' | 'resize' | 'wakeAt' | 'released'>,
+    host: Omit<PodHost, 'runtime' | 'load' | 'startedMs' | 'remains' | 'probed' | 'resize' | 'wakeAt' | 'released'>,
     pressure: NodePressure,
     arm: (delayMs: number) => void
   ) {
@@ -37,6 +37,7 @@ export class PodWorkers {
     this.#admission = new PodAdmission(ctx, host.client, host.facts, pressure)
     this.#host = {
       ...host,
+      runtime: host.runtimes.usual,
       load: this.#admission.load,
       startedMs: host.ctx.clusterMs,
       remains: new VolumeRemains(),
@@ -85,7 +86,9 @@ export class PodWorkers {
 
   #newWorker(pod: Pod): PodWorker {
     const runtime = this.#host.runtimes.holding(pod)
-    const worker = new PodWorker({ ...this.#host, runtime }, pod, runtime.reports(pod))
+    // Where there is a choice, a pod's sandbox may change the runtime of its host.
+    const host = this.#host.runtimes.all.length === 1 ? this.#host : { ...this.#host, runtime }
+    const worker = new PodWorker(host, pod, runtime.reports(pod))
     this.#workers.set(worker.uid, worker)
     return worker
   }

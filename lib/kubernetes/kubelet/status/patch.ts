@@ -12,11 +12,11 @@ export function statusPatch(old: PodStatus, next: PodStatus): Record<string, unk
   const patch: Record<string, unknown> = {}
   const before = old as Record<string, unknown>
   const after = next as Record<string, unknown>
-  for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
-    if (name === 'conditions' || deepEqual(before[name], after[name])) continue
-    if (after[name] === undefined) patch[name] = null
+  for (const name in before) if (name !== 'conditions' && before[name] !== undefined && after[name] === undefined) patch[name] = null
+  for (const name in after) {
+    if (name === 'conditions' || after[name] === undefined || deepEqual(before[name], after[name])) continue
     // These lists merge by key: replaced whole, an address of before does not stay.
-    else if (mergedByIp.has(name) && before[name] !== undefined) patch[name] = [{ $patch: 'replace' }, ...(after[name] as unknown[])]
+    if (mergedByIp.has(name) && before[name] !== undefined) patch[name] = [{ $patch: 'replace' }, ...(after[name] as unknown[])]
     else patch[name] = after[name]
   }
   const conditions = changedConditions(old.conditions ?? [], next.conditions ?? [])
@@ -28,15 +28,19 @@ export function statusPatch(old: PodStatus, next: PodStatus): Record<string, unk
 const passes = (type: string): boolean => type === 'PodResizePending' || type === 'PodResizeInProgress'
 
 // Merged by type: a field that is gone has to be said to be.
-function changedConditions(old: readonly Condition[], next: readonly Condition[]): Record<string, unknown>[] {
-  const changed: Record<string, unknown>[] = []
+function changedConditions(old: readonly Condition[], next: readonly Condition[]): object[] {
+  const changed: object[] = []
   for (const condition of next) {
     const before = old.find(({ type }) => type === condition.type)
-    if (before !== undefined && deepEqual(before, condition)) continue
-    const item: Record<string, unknown> = { ...condition }
-    for (const name of Object.keys(before ?? {})) if (item[name] === undefined) item[name] = null
-    changed.push(item)
+    if (before === undefined) changed.push(condition)
+    else if (!deepEqual(before, condition)) changed.push(withNulls(condition, before))
   }
   for (const { type } of old) if (passes(type) && next.every(one => one.type !== type)) changed.push({ $patch: 'delete', type })
   return changed
+}
+
+function withNulls(condition: Condition, before: Condition): object {
+  const item: Record<string, unknown> = { ...condition }
+  for (const name in before) item[name] ??= null
+  return item
 }

@@ -6,8 +6,8 @@
 import { utf8Text } from '../../../runtime/std/index.js'
 import type { Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'
-import { type Condition, findCondition, formatTime, setCondition } from '../../object/index.js'
-import { type ContainerRun, type ContainerView, isSidecar, type PodEnding, type PodView, viewOf } from '../container-view.js'
+import { type Condition, findCondition, formatTime } from '../../object/index.js'
+import { type ContainerRun, isSidecar, type PodEnding, type PodView, viewOf } from '../container-view.js'
 import { isInitialized } from '../plan.js'
 
 export interface StatusFacts {
@@ -21,48 +21,42 @@ export interface StatusFacts {
 export function podStatus(pod: Pod, view: PodView, facts: StatusFacts): PodStatus {
   const old = pod.status ?? {}
   if (view.ending?.isRejected === true) return rejectedStatus(pod, view.ending, facts.nowMs)
-  const given = (container: Container): Container => {
-    const resources = view.allocation?.given.get(container.name)
-    return resources === undefined ? container : { ...container, resources }
-  }
-  const initialized = isInitialized(pod, view)
-  const hasInit = (pod.spec.initContainers ?? []).length > 0
-  const count = pod.spec.containers.length + (pod.spec.initContainers ?? []).length
-  const shared = { count, allocation: view.allocation }
-  const init = (pod.spec.initContainers ?? []).map(one =>
-    containerStatus(given(one), viewOf(view, one.name), { waitingReason: 'PodInitializing', runsOnce: !isSidecar(one), ...shared })
-  )
-  const waitingReason = hasInit && !initialized ? 'PodInitializing' : 'ContainerCreating'
-  const main = pod.spec.containers.map(one =>
-    containerStatus(given(one), viewOf(view, one.name), { waitingReason, runsOnce: false, ...shared })
-  )
-  const ephemeral = (pod.spec.ephemeralContainers ?? []).map(one => ({
-    ...containerStatus(one, viewOf(view, one.name), { waitingReason, runsOnce: false, ...shared }),
-    ready: false
-  }))
+  const { initContainers = [], containers, ephemeralContainers = [] } = pod.spec
+  const count = containers.length + initContainers.length
+  const waitingReason = initContainers.length > 0 && !isInitialized(pod, view) ? 'PodInitializing' : 'ContainerCreating'
+  const init = initContainers.map(one => containerStatus(one, view, { waitingReason: 'PodInitializing', runsOnce: !isSidecar(one), count }))
+  const shared = { waitingReason, runsOnce: false, count }
+  const main = containers.map(one => containerStatus(one, view, shared))
   // As upstream's status manager: no final phase, and no reason for it, while a container may still run.
   const failed = view.ending?.why === 'failed' && facts.over ? view.ending : undefined
   const phase = failed !== undefined ? 'Failed' : phaseOf(pod, init, main, facts.over)
-  const { phase: _phase, message: _message, reason: _reason, ...kept } = old
-  const { reason, message } = failed ?? {}
-  const startTime = old.startTime ?? (view.startedAtMs === undefined ? undefined : formatTime(view.startedAtMs))
   const podIp = pod.spec.hostNetwork === true ? facts.hostIp : view.podIp
   const allOf = (address: string) => withTwin(address, facts.twinPrefix).map(ip => ({ ip }))
-  return {
-    ...kept,
-    ...(pod.metadata.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
-    phase,
-    ...(reason === undefined ? {} : { reason }),
-    ...(message === undefined ? {} : { message }),
-    hostIP: facts.hostIp,
-    hostIPs: allOf(facts.hostIp),
-    ...(podIp === undefined ? {} : { podIP: podIp, podIPs: allOf(podIp) }),
-    ...(startTime === undefined ? {} : { startTime }),
-    ...(hasInit ? { initContainerStatuses: init } : {}),
-    containerStatuses: main,
-    ...(ephemeral.length > 0 && { ephemeralContainerStatuses: ephemeral }),
-    conditions: podConditions(pod, view, { phase, init, main, nowMs: facts.nowMs })
+  const status = keptOf(old)
+  if (pod.metadata.generation !== undefined) status.observedGeneration = pod.metadata.generation
+  status.phase = phase
+  if (failed?.reason !== undefined) status.reason = failed.reason
+  if (failed?.message !== undefined) status.message = failed.message
+  status.hostIP = facts.hostIp
+  status.hostIPs = allOf(facts.hostIp)
+  if (podIp !== undefined) {
+    status.podIP = podIp
+    status.podIPs = allOf(podIp)
   }
+  if (view.startedAtMs !== undefined) status.startTime ??= formatTime(view.startedAtMs)
+  if (init.length > 0) status.initContainerStatuses = init
+  status.containerStatuses = main
+  if (ephemeralContainers.length > 0)
+    status.ephemeralContainerStatuses = ephemeralContainers.map(one => ({ ...containerStatus(one, view, shared), ready: false }))
+  status.conditions = podConditions(pod, view, { phase, init, main, nowMs: facts.nowMs })
+  return status
+}
+
+/** A copy without the reason and the message, which do not outlast their cause. */
+function keptOf(old: PodStatus): PodStatus {
+  const kept: Record<string, unknown> = {}
+  for (const name in old) if (name !== 'reason' && name !== 'message') kept[name] = old[name as keyof PodStatus]
+  return kept
 }
 
 /** As upstream's rejectPod: the reason, and nothing of containers. */
@@ -78,32 +72,33 @@ interface ContainerFacts {
   readonly waitingReason: string
   readonly runsOnce: boolean
   readonly count: number // Of the pod's containers.
-  readonly allocation: PodView['allocation'] | undefined
 }
 
-function containerStatus(container: Container, view: ContainerView, facts: ContainerFacts): ContainerStatus {
-  const { waitingReason, runsOnce, count, allocation } = facts
+function containerStatus(container: Container, pod: PodView, { waitingReason, runsOnce, count }: ContainerFacts): ContainerStatus {
+  const view = viewOf(pod, container.name)
   const { run, last, restartCount } = view
-  const kept = run?.phase === 'running' ? allocation?.keptBy(container.name, run.id) : undefined
-  const actual = kept === undefined ? container.resources : kept.resources
   const running = run?.phase === 'running'
+  const given = pod.allocation?.given.get(container.name) ?? container.resources
+  const kept = running ? pod.allocation?.keptBy(container.name, run.id) : undefined
+  const actual = kept === undefined ? given : kept.resources
   const waits = view.waiting !== undefined && !running
   const before = waits && run !== undefined ? run : last
-  return {
+  const status: ContainerStatus = {
     name: container.name,
     state: waits ? { waiting: { ...view.waiting } } : run === undefined ? { waiting: { reason: waitingReason } } : stateOf(run, count),
     lastState: before === undefined ? {} : stateOf(before, count),
     ready: runsOnce ? run?.phase === 'exited' && run.exitCode === 0 && !waits : running && view.ready,
     restartCount,
     image: run?.image ?? container.image ?? '',
-    imageID: run?.imageId ?? '',
-    ...(run === undefined ? {} : { containerID: run.id }),
-    started: running && view.started,
-    ...(container.lifecycle?.stopSignal !== undefined && run !== undefined && { stopSignal: container.lifecycle.stopSignal }),
-    ...(run?.user !== undefined && { user: run.user }),
-    ...(actual === undefined ? {} : { resources: actual }),
-    ...(container.resources?.requests === undefined ? {} : { allocatedResources: container.resources.requests })
+    imageID: run?.imageId ?? ''
   }
+  if (run !== undefined) status.containerID = run.id
+  status.started = running && view.started
+  if (run !== undefined && container.lifecycle?.stopSignal !== undefined) status.stopSignal = container.lifecycle.stopSignal
+  if (run?.user !== undefined) status.user = run.user
+  if (actual !== undefined) status.resources = actual
+  if (given?.requests !== undefined) status.allocatedResources = given.requests
+  return status
 }
 
 function stateOf(run: ContainerRun, count: number): ContainerState {
@@ -173,48 +168,52 @@ interface ConditionFacts {
 
 type Judgement = Pick<Condition, 'status'> & { readonly reason?: string; readonly message?: string }
 
+const yes: Judgement = { status: 'True' }
+const no: Judgement = { status: 'False' }
+
+/** Ours come first. Those of a resize go when it is over. */
 function podConditions(pod: Pod, view: PodView, facts: ConditionFacts): Condition[] {
+  const { nowMs } = facts
   const containersReady = judgeReady(pod, facts)
-  const disruption = view.ending?.disruption
-  const judgements: Record<string, Judgement> = {
-    PodReadyToStartContainers: { status: isSandboxed(pod, view) ? 'True' : 'False' },
-    Initialized: judgeInitialized(pod, view, facts),
-    Ready: judgeGates(pod, containersReady),
-    ContainersReady: containersReady,
-    PodScheduled: { status: 'True' },
-    ...(disruption !== undefined && { DisruptionTarget: { status: 'True', reason: 'TerminationByKubelet', message: disruption } }),
-    ...(view.allocation?.refusal !== undefined && { PodResizePending: { status: 'True', ...view.allocation.refusal } }),
-    ...(isBeingResized(view) && { PodResizeInProgress: { status: 'True' } })
-  }
-  let conditions: readonly Condition[] = (pod.status?.conditions ?? []).filter(
-    ({ type }) => !type.startsWith('PodResize') || judgements[type]
-  )
-  for (const [type, judgement] of Object.entries(judgements)) conditions = judged(conditions, pod, type, judgement, facts.nowMs)
-  const order = Object.keys(judgements)
-  const ours = order.map(type => findCondition(conditions, type) as Condition)
-  return [...ours, ...conditions.filter(({ type }) => !order.includes(type))]
+  const ours = [
+    judged(pod, 'PodReadyToStartContainers', isSandboxed(pod, view) ? yes : no, nowMs),
+    judged(pod, 'Initialized', judgeInitialized(pod, view, facts), nowMs),
+    judged(pod, 'Ready', judgeGates(pod, containersReady), nowMs),
+    judged(pod, 'ContainersReady', containersReady, nowMs),
+    judged(pod, 'PodScheduled', yes, nowMs)
+  ]
+  const message = view.ending?.disruption
+  const refusal = view.allocation?.refusal
+  if (message !== undefined) ours.push(judged(pod, 'DisruptionTarget', { status: 'True', reason: 'TerminationByKubelet', message }, nowMs))
+  if (refusal !== undefined) ours.push(judged(pod, 'PodResizePending', { status: 'True', ...refusal }, nowMs))
+  if (isBeingResized(view)) ours.push(judged(pod, 'PodResizeInProgress', yes, nowMs))
+  const isOthers = ({ type }: Condition): boolean => findCondition(ours, type) === undefined && !type.startsWith('PodResize')
+  return ours.concat(pod.status?.conditions?.filter(isOthers) ?? [])
 }
 
-const isBeingResized = ({ allocation, containers }: PodView): boolean =>
-  [...containers].some(([name, { run }]) => run?.phase === 'running' && allocation?.keptBy(name, run.id) !== undefined)
+function isBeingResized({ allocation, containers }: PodView): boolean {
+  for (const [name, { run }] of containers) if (run?.phase === 'running' && allocation?.keptBy(name, run.id) !== undefined) return true
+  return false
+}
 
 // The whole condition is ours: a reason of before does not stay.
-function judged(conditions: readonly Condition[], pod: Pod, type: string, judgement: Judgement, nowMs: number): readonly Condition[] {
+function judged(pod: Pod, type: string, { status, reason, message }: Judgement, nowMs: number): Condition {
   const { generation } = pod.metadata
-  const old = findCondition(conditions, type)
-  const bare: Condition = { type, ...(generation === undefined ? {} : { observedGeneration: generation }), ...judgement }
-  if (old === undefined) return setCondition(conditions, bare, nowMs)
-  const lastTransitionTime = old.status === judgement.status ? (old.lastTransitionTime ?? formatTime(nowMs)) : formatTime(nowMs)
-  return conditions.map(one => (one.type === type ? { ...bare, lastTransitionTime } : one))
+  const old = findCondition(pod.status?.conditions, type)
+  const condition: Condition = generation === undefined ? { type, status } : { type, observedGeneration: generation, status }
+  if (reason !== undefined) condition.reason = reason
+  if (message !== undefined) condition.message = message
+  condition.lastTransitionTime = (old?.status === status ? old.lastTransitionTime : undefined) ?? formatTime(nowMs)
+  return condition
 }
 
 const isSandboxed = (pod: Pod, view: PodView): boolean => {
   if (view.podIp === undefined && pod.spec.hostNetwork !== true) return false
-  return [...view.containers.values()].some(({ run, busy }) => busy !== undefined || run?.phase === 'running') || view.ending === undefined
+  return view.ending === undefined || [...view.containers.values()].some(({ run, busy }) => busy !== undefined || run?.phase === 'running')
 }
 
 function judgeInitialized(pod: Pod, view: PodView, { phase, init }: ConditionFacts): Judgement {
-  if ((pod.spec.initContainers ?? []).length === 0 || isInitialized(pod, view)) return { status: 'True' }
+  if ((pod.spec.initContainers ?? []).length === 0 || isInitialized(pod, view)) return yes
   if (phase === 'Succeeded') return { status: 'True', reason: 'PodCompleted' }
   const incomplete = init
     .filter((status, index) => {
@@ -234,7 +233,7 @@ function judgeReady(pod: Pod, { phase, init, main }: ConditionFacts): Judgement 
   if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' }
   const sidecars = init.filter((_, index) => isSidecar(pod.spec.initContainers?.[index] as Container))
   const unready = [...sidecars, ...main].filter(({ ready }) => !ready).map(({ name }) => name)
-  if (unready.length === 0) return { status: 'True' }
+  if (unready.length === 0) return yes
   return { status: 'False', reason: 'ContainersNotReady', message: `containers with unready status: [${unready.join(' ')}]` }
 }
 
@@ -248,7 +247,7 @@ function judgeGates(pod: Pod, containersReady: Judgement): Judgement {
       messages.push(`the status of pod readiness gate "${conditionType}" is not "True", but ${gate.status}`)
     }
   }
-  return messages.length === 0 ? { status: 'True' } : { status: 'False', reason: 'ReadinessGatesNotReady', message: messages.join(', ') }
+  return messages.length === 0 ? yes : { status: 'False', reason: 'ReadinessGatesNotReady', message: messages.join(', ') }
 }
 
 export const isTerminal = (pod: Pod): boolean => pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed'
