@@ -11,6 +11,7 @@ import { pageToken } from './control/page.js'
 import { type ClusterFacts, readFacts, resumeClusterMs } from './data-dir.js'
 import { makeDriverFolders } from './driver-folders.js'
 import type { Ground } from './ground.js'
+import { heapLimitsOf } from './heaps.js'
 import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
 import type { Membership } from './members/membership.js'
@@ -133,7 +134,7 @@ function startRuntime(
     dataDir,
     rosterUrl: options.rosterUrl ?? rosterUrl,
     workerUrl: options.workerUrl ?? (shape.threads === 'one' ? sharedWorkerUrl : workerUrl),
-    busyActors: ['apiserver', 'scheduler', 'dashboard'],
+    heapLimitsOf,
     clusterMs: resumeClusterMs(facts, Date.now()),
     scale: options.timeScale ?? 1,
     isTraced: pagePort !== undefined, // Who else would read it?

@@ -3,6 +3,13 @@
 import type { PortTable } from './port-services.js'
 import type { Roster } from './worker.js'
 
+export interface HeapLimits {
+  /** Of its heap and what lies outside it. A thread is ended at seven tenths of this. */
+  readonly budgetBytes: number
+  /** The most room for what is new: V8's young generation. */
+  readonly youngBytes: number
+}
+
 export interface RuntimeOptions {
   /** Holds journals and logs. Undefined: a temporary directory, removed at the end. */
   readonly dataDir?: string
@@ -13,8 +20,8 @@ export interface RuntimeOptions {
   readonly clusterMs?: number // Where cluster time starts; default: now.
   readonly scale?: number
   readonly heapBudgetBytes?: number // Of each thread.
-  /** Those who make much that is soon forgotten: the threads that start with them get more room for it. */
-  readonly busyActors?: readonly string[]
+  /** What is otherwise for a thread that is started for that actor. */
+  readonly heapLimitsOf?: (actor: string) => Partial<HeapLimits>
   readonly hungAfterMs?: number
   /** Whether its threads remember what happens in them, for the port `trace`. Default: false. */
   readonly isTraced?: boolean

@@ -32,6 +32,8 @@ export interface ThreadStatus extends ThreadReport {
 }
 
 const heapBudgetDefault = 1 << 30
+/** With 12 MB, or the 48 of V8 itself, most threads take no less time, and a busy cluster 70 MB more. */
+const youngBytesDefault = 3 << 20
 export const mainThread = 'root/main'
 const epitaphsKept = 1024
 
@@ -320,8 +322,7 @@ export class Runtime implements Directory {
       clock: this.#clockShared,
       rosterUrl,
       logFile: this.#logFile(name),
-      heapBudgetBytes,
-      isBusy: this.#options.busyActors?.includes(actor) === true
+      heap: { budgetBytes: heapBudgetBytes, youngBytes: youngBytesDefault, ...this.#options.heapLimitsOf?.(actor) }
     }
     const handle = ThreadHandle.start(setup, typeof workerUrl === 'function' ? workerUrl(actor) : workerUrl, this, ended =>
       this.#threadEnded(ended)

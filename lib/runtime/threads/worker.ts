@@ -26,7 +26,6 @@ export interface WorkerSetup {
   readonly logFile: string | undefined
   readonly seed: number // Of what its actors draw.
   readonly heapBudgetBytes: number
-  readonly isBusy: boolean
   readonly trace: TraceSetup | undefined
 }
 

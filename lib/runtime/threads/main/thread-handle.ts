@@ -15,6 +15,7 @@ import {
 import { linkStateBytes } from '../links/link.js'
 import { withoutPreloads } from '../preloads.js'
 import { expose, moving, remote } from '../remote-calls.js'
+import type { HeapLimits } from '../runtime-options.js'
 import type { WorkerSetup } from '../worker.js'
 
 export interface Placed {
@@ -27,10 +28,6 @@ const reportAfterMs = 1000
 const parkWithinMs = 1000
 const endWithinMs = 500
 const budgetShare = 0.7
-/** Of each thread, for what is new: with 12 MB, or the 48 of V8 itself, most take no less time, and a busy cluster 70 MB more. */
-const youngMbMax = 3
-/** An API server has so much in its hands at once that it copies a good part of it each time: a write costs a seventh less. */
-const busyYoungMbMax = 24
 
 export class ThreadHandle {
   readonly ordinal: number
@@ -65,15 +62,14 @@ export class ThreadHandle {
 
   /** Starts a worker. Its budget covers heap and what lies outside it. */
   static start(
-    setup: Omit<WorkerSetup, 'directory' | 'control'>,
+    { heap, ...setup }: Omit<WorkerSetup, 'directory' | 'control' | 'heapBudgetBytes'> & { readonly heap: HeapLimits },
     workerUrl: string | URL,
     directory: Directory,
     over: (handle: ThreadHandle) => void
   ): ThreadHandle {
     const control = new SharedArrayBuffer(controlBytes)
     const { port1, port2 } = new MessageChannel()
-    const { heapBudgetBytes, isBusy } = setup
-    const workerData: WorkerSetup = { ...setup, directory: port2, control, heapBudgetBytes: heapBudgetBytes * budgetShare }
+    const workerData: WorkerSetup = { ...setup, directory: port2, control, heapBudgetBytes: heap.budgetBytes * budgetShare }
     const worker = new Worker(new URL(workerUrl), {
       name: setup.name,
       workerData,
@@ -81,8 +77,8 @@ export class ThreadHandle {
       ...withoutPreloads(),
       // V8's own limit lies well above the budget: hitting it can abort the whole process on Node 20.
       resourceLimits: {
-        maxOldGenerationSizeMb: Math.ceil((heapBudgetBytes / mib) * 2),
-        maxYoungGenerationSizeMb: isBusy ? busyYoungMbMax : youngMbMax
+        maxOldGenerationSizeMb: Math.ceil((heap.budgetBytes / mib) * 2),
+        maxYoungGenerationSizeMb: Math.ceil(heap.youngBytes / mib)
       }
     })
     expose(directory, port1)
