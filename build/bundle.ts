@@ -10,7 +10,7 @@ import { apart, filesApart } from './bundles/apart.js'
 import { makeCommand } from './bundles/command.js'
 import { besideTheBundles, bundleLibraries } from './bundles/libraries.js'
 import { writeLicenses } from './bundles/licenses.js'
-import { cacheName, loaderOf } from './bundles/loader.js'
+import { coldCacheName, loaderOf } from './bundles/loader.js'
 import { warmCaches } from './bundles/warm.js'
 import { doorsFor } from './page/doors.js'
 import { buildPage } from './page/page.js'
@@ -156,7 +156,7 @@ async function compile({ name, file, contents, actors }: Program, outdir: string
   const text = inAscii(built.outputFiles[0]?.text ?? '').replace(/\bimport\(/g, '__import(')
   const code = `(function (exports, require, module, __filename, __dirname, __import) {${text}\n})`
   writeFileSync(`${outdir}/code-${name}.js`, code)
-  writeFileSync(`${outdir}/${cacheName(name)}`, new Script(code, { filename: `code-${name}.js` }).createCachedData())
+  writeFileSync(`${outdir}/${coldCacheName(name)}`, new Script(code, { filename: `code-${name}.js` }).createCachedData())
   writeFileSync(`${outdir}/${file}`, loaderOf(name))
   return built.metafile
 }
@@ -164,7 +164,7 @@ async function compile({ name, file, contents, actors }: Program, outdir: string
 /** A module's container has a thread of its own. It runs the code of `containers`, but not with that cache, which holds much that it never calls. */
 function containerThread(outdir: string): void {
   const cache = new Script(readFileSync(`${outdir}/code-containers.js`, 'latin1'), { filename: 'code-containers.js' }).createCachedData()
-  writeFileSync(`${outdir}/${cacheName('container')}`, cache)
+  writeFileSync(`${outdir}/${coldCacheName('container')}`, cache)
   writeFileSync(`${outdir}/thread-container.cjs`, loaderOf('container', 'containers'))
 }
 

@@ -2,7 +2,8 @@
 //
 // Compiling is a good part of what a thread's start costs. V8 takes what it had compiled before, if it is the same V8 with the same options, of which
 // `--max-old-space-size` is one. The build leaves that for its own Node without options. Any other leaves its own at its first start, once the cluster has
-// come up, in the same folder if it may: its next start takes a quarter less of the processor.
+// come up, in the same folder if it may: its next start takes a quarter less of the processor. So does every Node for code that the build could only
+// compile and not run, such as that of `kabuki up` itself.
 // What comes out of that cache cannot `import()` (Node 20: "A dynamic import callback was not specified"): the loader does it.
 
 import { statSync } from 'node:fs'
@@ -23,8 +24,10 @@ function nodeBuild(stat: typeof statSync): string {
   return `${process.version}-${hash.toString(16)}`
 }
 
-/** Of the cache that the build leaves. */
+/** Of the cache that the build leaves of code that has run. */
 export const cacheName = (name: string): string => `code-${name}.${nodeBuild(statSync)}.cache`
+/** Of code that has not: it has hardly any function. */
+export const coldCacheName = (name: string): string => `code-${name}.cold-${nodeBuild(statSync)}.cache`
 
 /** `name`: of its caches. */
 export const loaderOf = (
@@ -40,7 +43,8 @@ const read = name => {
 }
 const own = 'code-${name}.own-' + node + '-' + v8.cachedDataVersionTag().toString(16) + '.cache'
 const owned = read(own)
-const cachedData = owned ?? read('code-${name}.' + node + '.cache')
+const warm = owned ?? read('code-${name}.' + node + '.cache')
+const cachedData = warm ?? read('code-${name}.cold-' + node + '.cache')
 const script = new vm.Script(fs.readFileSync(file, 'latin1'), { filename: file, cachedData })
 const keep = () => {
   const cache = path.join(__dirname, own), part = cache + '.' + process.pid + '-' + threads.threadId
@@ -53,6 +57,6 @@ const keep = () => {
     fs.rmSync(part, { force: true })
   }
 }
-if (script.cachedDataRejected !== false) setTimeout(keep, ${warmMs}).unref()
+if (warm === undefined || script.cachedDataRejected) setTimeout(keep, ${warmMs}).unref()
 script.runInThisContext()(exports, require, module, file, __dirname, specifier => import(specifier))
 `

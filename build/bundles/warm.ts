@@ -12,7 +12,7 @@ import { pathToFileURL } from 'node:url'
 import { BroadcastChannel } from 'node:worker_threads'
 import { Cluster, type ClusterOptions } from '../../lib/cluster/index.js'
 import { Client } from '../../lib/testing/index.js'
-import { cacheName, loaderOf } from './loader.js'
+import { cacheName, coldCacheName, loaderOf } from './loader.js'
 
 const channelName = 'kabuki-warm'
 const waitMsMax = 30_000
@@ -83,7 +83,9 @@ function keepLargest(outdir: string, name: string): void {
   const [largest] = written(outdir, name)
     .map(file => ({ file, bytes: statSync(join(outdir, file)).size }))
     .sort((a, b) => b.bytes - a.bytes)
-  if (largest !== undefined) renameSync(join(outdir, largest.file), join(outdir, cacheName(name)))
+  if (largest === undefined) return
+  renameSync(join(outdir, largest.file), join(outdir, cacheName(name)))
+  rmSync(join(outdir, coldCacheName(name)), { force: true })
 }
 
 async function runPod(kubeconfig: string): Promise<void> {
