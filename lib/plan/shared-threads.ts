@@ -25,6 +25,17 @@ export function matesOf(
   return { first, last: Math.min(first + count, nodes) - 1 }
 }
 
+/** The same of kube-proxies, which share from the first node on: they have little to do, and threads are most of what a start and an idle cluster cost. */
+export function proxyMatesOf(
+  { nodes }: ClusterShape,
+  { hasThreads }: { readonly hasThreads?: boolean },
+  index: number
+): { readonly first: number; readonly last: number } | undefined {
+  if (nodes === 1 || index >= nodes || hasThreads !== true) return undefined
+  const first = index - (index % nodesPerThread.others)
+  return { first, last: Math.min(first + nodesPerThread.others, nodes) - 1 }
+}
+
 /**
  * Only actors of one name share one, who do not talk to each other: messages within a thread know no cuts. What runs containers shares none: a
  * machine that is paused has to hold still, and its containers' programs are no actors.

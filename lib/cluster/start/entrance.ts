@@ -13,7 +13,7 @@ const patienceMs = 10_000
 const tellMs = 10_000
 
 export class Entrance {
-  /** The nodes that wait to be started: those that share a thread. */
+  /** The nodes that wait to be started: those whose kubelets share a thread. */
   readonly late: ReadonlySet<string>
   readonly #runtime: Runtime
   readonly #waiting: string[]
@@ -22,8 +22,10 @@ export class Entrance {
   #stopListening: () => void = () => undefined
 
   constructor(runtime: Runtime, { machines }: ClusterPlan) {
-    const nodes = machines.filter(({ name }) => name !== 'root')
-    const waiting = nodes.filter(({ name, children }) => children.some(({ thread }) => machineOf(thread) !== name)).map(({ name }) => name)
+    const sharing = machines.filter(({ name, children }) =>
+      children.some(({ actor, thread }) => actor === 'kubelet' && machineOf(thread) !== name)
+    )
+    const waiting = sharing.map(({ name }) => name)
     this.late = new Set(waiting)
     this.#runtime = runtime
     this.#waiting = waiting.reverse()
