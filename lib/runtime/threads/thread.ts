@@ -76,7 +76,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     this.#maySpin = options.maySpin
     this.#guard = new TurnGuard(options)
     this.#network = new Network(options, this)
-    this.#alarm = new Alarm(options.clock, () => this.#wake())
+    this.#alarm = new Alarm(options.clock, () => this.#schedule())
     this.tracer = options.trace && scribeOf(options.trace, options.clock, () => loadOf(this.dispatcher, this.#control[turnsAt] as number))
     this.#looks = this.tracer?.looks ?? new Float64Array(1)
   }
@@ -281,7 +281,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   async clockMoved(): Promise<void> {
     const backMs = this.clock.catchUp()
     if (backMs > 0) this.dispatcher.clocks.setBack(backMs)
-    this.#wake()
+    this.#alarm.ring()
     while (this.#ticking) await new Promise<void>(resolve => setImmediate(resolve))
   }
 
@@ -351,18 +351,18 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   readonly #tick = (): void => {
     this.#ticking = false
     this.#batch(() => {
+      const rangMs = this.#alarm.take()
+      if (rangMs !== undefined) this.#wake(rangMs)
       if (this.dispatcher.drain(turnsPerDrain)) this.dispatcher.settle(turnsPerDrain)
     })
     if (this.#maySpin && !this.#ticking) this.#spinWait.rest(this.#isWaiting)
   }
 
-  #wake(): void {
-    this.#alarm.reset()
-    this.#batch(() => {
-      this.dispatcher.wake('real', performance.now())
-      this.dispatcher.wake('cluster', this.clock.nowMs())
-      this.dispatcher.drain(turnsPerDrain)
-    })
+  // What had arrived by then comes first: in a thread that is behind, an ask would else time out whose answer is there.
+  #wake(realMs: number): void {
+    this.dispatcher.drain(turnsPerDrain)
+    this.dispatcher.wake('real', realMs)
+    this.dispatcher.wake('cluster', this.clock.nowMs())
   }
 
   #batch(turns: () => void): void {

@@ -10,6 +10,10 @@ import * as castRoster from '../actor/host-roster.js'
 export interface TroubleProtocol {
   /** Never ends its turn. */
   hang(): void
+  /** Asks another, and then takes no turn until that has long timed out. */
+  dawdle(to: string): void
+  /** Holds its thread for that long. */
+  stall(ms: number): void
   /** Keeps that many objects more, a turn each. */
   hoard(turns: number): void
   /** Throws outside of any turn. */
@@ -65,6 +69,11 @@ const trouble: Actor<TroubleProtocol, void, State> = {
     hang() {
       for (;;);
     },
+    dawdle(ctx, state, to) {
+      for (let i = 0; i < 16; i++) ctx.run(asking(to as Ref<TroubleProtocol>, 500, state.outcomes)) // A whole batch leaves at once.
+      ctx.tell(ctx.self, 'stall', 1_500)
+    },
+    stall: (_ctx, _state, ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
     hoard(ctx, state, turns) {
       state.kept.push(Array.from({ length: 2000 }, (_, i) => ({ i, text: `${turns} ${i}` })))
       if (turns > 0) ctx.tell(ctx.self, 'hoard', turns - 1)

@@ -156,6 +156,21 @@ test('over the window of a link asks are refused at once, tells are dead letters
   await h.until('the way is free', async () => (await tally()).answered === 2)
 })
 
+test('a thread that is behind reads the answers that have come before their asks time out', async (t, h) => {
+  await h.start(a, 'trouble')
+  await h.start(b, 'trouble')
+  const sender = a as Ref<TroubleProtocol>
+  const tally = async () => {
+    const outcomes = await h.runtime.call(sender, timeoutMs, 'tally')
+    return outcomes.ok ? outcomes.value : {}
+  }
+  await h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks: 1, tells: 0, timeoutMs })
+  await h.until('the link is there', async () => (await tally()).answered === 1)
+  await h.runtime.call(sender, timeoutMs, 'dawdle', b)
+  await h.until('all are over', async () => Object.values(await tally()).reduce((sum, count) => sum + count) === 17)
+  t.strictSame(await tally(), { answered: 17 })
+})
+
 test('what cannot be packed fails its sender, and the link goes on', async (t, h) => {
   await h.start('m1/keeps', 'puppet', {}, a)
   await h.start(a, 'trouble', undefined, a)

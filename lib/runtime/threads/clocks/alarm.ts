@@ -10,6 +10,7 @@ export class Alarm {
   readonly #ring: () => void
   #timer: NodeJS.Timeout | undefined
   #atMs = Number.POSITIVE_INFINITY
+  #rangMs: number | undefined
 
   constructor(clock: ClusterClock, ring: () => void) {
     this.#clock = clock
@@ -25,12 +26,21 @@ export class Alarm {
     if (atMs >= this.#atMs - slackMs) return // An early firing costs less than re-arming at every turn.
     clearTimeout(this.#timer)
     this.#atMs = atMs
-    this.#timer = setTimeout(this.#ring, Math.min(Math.max(0, Math.ceil(atMs - now)), delayMsMax))
+    this.#timer = setTimeout(this.ring, Math.min(Math.max(0, Math.ceil(atMs - now)), delayMsMax))
   }
 
-  /** What was due is being done: it is to be set anew. */
-  reset(): void {
-    this.#atMs = Number.POSITIVE_INFINITY
+  /** Rings now. */
+  readonly ring = (): void => {
+    this.#rangMs = performance.now()
+    this.#ring()
+  }
+
+  /** When it rang, if it has since the last call. What was due then is being done: it is to be set anew. */
+  take(): number | undefined {
+    const rangMs = this.#rangMs
+    if (rangMs !== undefined) this.#atMs = Number.POSITIVE_INFINITY
+    this.#rangMs = undefined
+    return rangMs
   }
 
   stop(): void {
