@@ -103,11 +103,13 @@ export class Elector {
     this.#leading = true
     started(this.#follows)
     let reason = 'the lease was not renewed in time'
-    for (;;) {
-      yield { step: 'sleep', clock: 'real', delayMs: Math.min(retryPeriodMs, this.#leadsUntilMs - this.#ctx.nowMs) }
-      const leftMs = this.#leadsUntilMs - this.#ctx.nowMs
-      if (leftMs <= 0) break
-      yield* this.#acquireOrRenew(leftMs)
+    // The period counts from the beginning of a try, as the deadline does: one that took long is followed by the next at once.
+    for (let triedMs = this.#leadsUntilMs - renewDeadlineMs; ; ) {
+      const nextMs = Math.min(triedMs + retryPeriodMs, this.#leadsUntilMs)
+      yield { step: 'sleep', clock: 'real', delayMs: Math.max(0, nextMs - this.#ctx.nowMs) }
+      triedMs = this.#ctx.nowMs
+      if (triedMs >= this.#leadsUntilMs) break
+      yield* this.#renew()
       if (this.leader !== this.#options.identity) {
         reason = `${this.leader} holds the lease`
         break
@@ -119,30 +121,41 @@ export class Elector {
     stopped(reason)
   }
 
+  /** As client-go, a leader takes the lease to be as it left it, and reads it only if that write fails. */
+  *#renew(): Flow<void> {
+    const beganMs = this.#ctx.nowMs
+    if (yield* this.#write(this.#seen?.lease, beganMs, this.#leadsUntilMs - beganMs)) return
+    const leftMs = this.#leadsUntilMs - this.#ctx.nowMs
+    if (leftMs > 0) yield* this.#acquireOrRenew(leftMs)
+  }
+
   /** One try. True: the lease is ours, for `renewDeadlineMs` from the moment the try began. */
   *#acquireOrRenew(timeoutMs: number): Flow<boolean> {
-    const { identity, renewDeadlineMs, namespace, name } = this.#options
+    const { identity, namespace, name } = this.#options
     const beganMs = this.#ctx.nowMs
     const read = yield* this.#client.get(resources.leases, { namespace, name }, { timeoutMs })
     const leftMs = beganMs + timeoutMs - this.#ctx.nowMs
     if (leftMs <= 0) return false
-    let lease: Lease
     if (read.ok) {
       this.#observe(read.value)
       const old = read.value.spec ?? {}
-      if (old.holderIdentity !== identity && this.#heldByOther(old)) return false
       // Renewing a lease that bears our name from an earlier life would be a takeover without its transition; client-go does so too.
-      lease = { ...read.value, spec: { ...old, ...this.#record(old) } }
-    } else if (read.error.reason === 'NotFound') {
-      lease = { apiVersion: '', kind: '', metadata: { namespace, name }, spec: this.#record(undefined) }
-    } else {
+      if (old.holderIdentity !== identity && this.#heldByOther(old)) return false
+    } else if (read.error.reason !== 'NotFound') {
       this.#ctx.log('lease not read', { name, reason: read.error.reason, message: read.error.message })
       return false
     }
-    const written = read.ok
-      ? yield* this.#client.update(resources.leases, lease, { timeoutMs: leftMs })
-      : yield* this.#client.create(resources.leases, lease, { timeoutMs: leftMs })
     if (!this.#leading) this.#follows = read.ok
+    return yield* this.#write(read.ok ? read.value : undefined, beganMs, leftMs)
+  }
+
+  /** Puts our name on the lease, if it still is as `old` has it. Undefined: there is none. */
+  *#write(old: Lease | undefined, beganMs: number, timeoutMs: number): Flow<boolean> {
+    const { renewDeadlineMs, namespace, name } = this.#options
+    const written =
+      old === undefined
+        ? yield* this.#client.create(resources.leases, { metadata: { namespace, name }, spec: this.#record(undefined) }, { timeoutMs })
+        : yield* this.#client.update(resources.leases, { ...old, spec: { ...old.spec, ...this.#record(old.spec ?? {}) } }, { timeoutMs })
     if (!written.ok) {
       this.#ctx.log('lease not written', { name, reason: written.error.reason, message: written.error.message })
       return false

@@ -130,6 +130,19 @@ t.test('a leader that cannot renew stops leading before anyone else may start', 
   t.ok(first)
 })
 
+t.test('a leader keeps its lease while each answer takes less than half of the deadline', async t => {
+  const { world, history, leaders } = election(4, 1)
+  world.runUntil(() => leaders().length === 1, 500)
+  history.requests = []
+  const [first] = apiservers as unknown as string[]
+  for (let ms = 1000; ms < 60_000; ms += 4_500) {
+    world.at(ms, () => inject(world, { fault: 'pauseThread', thread: first as string }))
+    world.at(ms + 4_499.9, () => inject(world, { fault: 'resumeThread', thread: first as string }))
+  }
+  t.notOk(world.runUntil(() => leaders().length === 0, 60_000))
+  t.strictSame(new Set(history.requests.map(line => line.split(' ')[0])), new Set(['PUT']), 'it reads nothing')
+})
+
 t.test('never two leaders, whatever dies, restarts or holds still', async t => {
   for (let seed = 100; seed < 115; seed++) {
     const { world, addresses, leaders } = election(seed, 3)
