@@ -32,6 +32,12 @@ export interface ClaimFacts {
   hasWrongOwners(pod: Pod): boolean
 }
 
+/** As a ReplicaSet's burst. A plan is as large as the pods that there are, however many are wished for: those it makes bring the next. */
+const missingMax = 500
+
+/** The pods by their place, from 0 and in order, with the first places that have none. */
+type Places = ReadonlyMap<number, Pod | undefined>
+
 const noClaims: ClaimFacts = { isHeld: () => false, hasWrongOwners: () => false }
 
 /**
@@ -42,22 +48,22 @@ export function planSteps(view: StatefulView, claims: ClaimFacts = noClaims): re
   const { set } = view
   if (isBeingDeleted(set)) return []
   const isOrdered = set.spec.podManagementPolicy !== 'Parallel'
-  const { replicas, condemned } = placesOf(view)
+  const { places, condemned } = placesOf(view)
   const keeping: Step[] = []
-  for (const [index, pod] of replicas.entries()) {
+  for (const [index, pod] of places) {
     const blocks = planReplica(view, keeping, pod, startOf(set) + index, claims)
     if (blocks && isOrdered) break
   }
   const isGone = (pod: Pod | undefined): boolean => pod === undefined || isUnavailable(view, pod)
   const first = isOrdered ? keeping.map(step => [step]) : [keeping]
-  if (isOrdered && replicas.some(pod => isGone(pod) || (pod !== undefined && isPodTerminal(pod)))) return first
+  if (isOrdered && [...places.values()].some(pod => isGone(pod) || (pod !== undefined && isPodTerminal(pod)))) return first
   const owning = condemned.filter(pod => claims.hasWrongOwners(pod)).map((pod): Step => ({ do: 'own', pod }))
   const [highest] = condemned
   if (isOrdered && highest !== undefined) {
     const waits = isBeingDeleted(highest) || (isGone(highest) && highest !== condemned.findLast(isGone))
     return [...first, owning, waits ? [] : deletions([highest])]
   }
-  const updated = planUpdate(view, replicas).filter(pod => !isPodTerminal(pod)) // Those are deleted in the first phase.
+  const updated = planUpdate(view, places).filter(pod => !isPodTerminal(pod)) // Those are deleted in the first phase.
   return [...first, owning, deletions(condemned.filter(pod => !isBeingDeleted(pod))), deletions(updated)]
 }
 
@@ -84,12 +90,13 @@ function planReplica(view: StatefulView, steps: Step[], pod: Pod | undefined, or
 }
 
 /** The pods that go now, to come back with the new template. */
-function planUpdate(view: StatefulView, replicas: readonly (Pod | undefined)[]): readonly Pod[] {
+function planUpdate(view: StatefulView, places: Places): readonly Pod[] {
   const { set, update } = view
   if (set.spec.updateStrategy?.type === 'OnDelete') return []
   const { partition: from = 0, maxUnavailable } = set.spec.updateStrategy?.rollingUpdate ?? {}
-  if (maxUnavailable !== undefined) return planWideUpdate(view, replicas, from, maxUnavailable)
-  for (const pod of replicas.slice(from).reverse()) {
+  if (maxUnavailable !== undefined) return planWideUpdate(view, places, from, maxUnavailable)
+  for (let index = (set.spec.replicas ?? 1) - 1; index >= from; index--) {
+    const pod = places.get(index)
     if (pod === undefined) return []
     if (revisionOf(pod) !== update.metadata.name && !isBeingDeleted(pod)) return [pod]
     if (isUnavailable(view, pod)) return []
@@ -98,17 +105,16 @@ function planUpdate(view: StatefulView, replicas: readonly (Pod | undefined)[]):
 }
 
 /** Several at a time, from the highest ordinal down, as long as no more are unavailable than may be. */
-function planWideUpdate(
-  view: StatefulView,
-  replicas: readonly (Pod | undefined)[],
-  from: number,
-  maxUnavailable: IntOrString
-): readonly Pod[] {
-  const gone = replicas.filter(pod => pod === undefined || isUnavailable(view, pod)).length
-  const room = Math.max(0, Math.max(1, scaled(maxUnavailable, replicas.length, Math.floor)) - gone)
+function planWideUpdate(view: StatefulView, places: Places, from: number, maxUnavailable: IntOrString): readonly Pod[] {
+  const { replicas = 1 } = view.set.spec
+  const gone = replicas - [...places.values()].filter(pod => pod !== undefined && !isUnavailable(view, pod)).length
+  const room = Math.max(0, Math.max(1, scaled(maxUnavailable, replicas, Math.floor)) - gone)
   const isOld = (pod: Pod | undefined): pod is Pod =>
     pod !== undefined && revisionOf(pod) !== view.update.metadata.name && !isBeingDeleted(pod)
-  return replicas.slice(from).reverse().filter(isOld).slice(0, room)
+  return [...places]
+    .flatMap(([index, pod]) => (index >= from && isOld(pod) ? [pod] : []))
+    .reverse()
+    .slice(0, room)
 }
 
 /** Below the partition, and where an update has not come yet, a lost pod comes back as it was. */
@@ -119,15 +125,18 @@ function revisionFor({ set, pods, current, update }: StatefulView, ordinal: numb
   return ordinal < startOf(set) + kept ? current : update
 }
 
-/** The pods by their place, and those without one, the highest ordinal first. */
-function placesOf({ set, pods }: StatefulView): { readonly replicas: readonly (Pod | undefined)[]; readonly condemned: readonly Pod[] } {
-  const replicas = new Array<Pod | undefined>(set.spec.replicas ?? 1).fill(undefined)
+/** `condemned`: the pods without a place, the highest ordinal first. */
+function placesOf({ set, pods }: StatefulView): { readonly places: Places; readonly condemned: readonly Pod[] } {
+  const found = new Map<number, Pod | undefined>()
   const condemned: Pod[] = []
   for (const pod of pods) {
-    if (isInRange(pod, set)) replicas[(ordinalOf(pod, set) as number) - startOf(set)] = pod
+    if (isInRange(pod, set)) found.set((ordinalOf(pod, set) as number) - startOf(set), pod)
     else condemned.push(pod)
   }
-  return { replicas, condemned: condemned.sort((a, b) => (ordinalOf(b, set) ?? 0) - (ordinalOf(a, set) ?? 0)) }
+  const placesMax = Math.min(set.spec.replicas ?? 1, found.size + missingMax)
+  for (let index = 0; found.size < placesMax; index++) found.set(index, found.get(index))
+  const places = new Map([...found].sort(([a], [b]) => a - b))
+  return { places, condemned: condemned.sort((a, b) => (ordinalOf(b, set) ?? 0) - (ordinalOf(a, set) ?? 0)) }
 }
 
 const isUnavailable = ({ set, nowMs }: StatefulView, pod: Pod): boolean =>

@@ -69,6 +69,14 @@ const view = (one: StatefulSet, pods: string): StatefulView => ({
   nowMs
 })
 
+t.test('a plan is not as large as the replicas that are wished for', async t => {
+  const created = (spec: Partial<StatefulSet['spec']>) =>
+    planSteps(view(set(2 ** 31 - 1, spec), '0 2 2000000000')).flatMap(phase => phase.filter(step => step.do === 'create'))
+  t.hasStrict(created({}), [{ pod: { metadata: { name: 'web-1' } } }])
+  const names = created({ podManagementPolicy: 'Parallel' }).map(({ pod }) => pod.metadata.name)
+  t.strictSame([names.length, names[0], names[1], names.at(-1)], [500, 'web-1', 'web-3', 'web-501'])
+})
+
 t.test('the steps of a stateful set', async t => {
   const parallel = { podManagementPolicy: 'Parallel' }
   const rolling = (partition: number) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition } } })
