@@ -24,6 +24,12 @@ export interface NewPod {
   readonly spec: Pod['spec']
 }
 
+/**
+ * Requests that are on their way at once. Upstream's client lets the others wait by its limit of requests a second, before their time
+ * begins to count. Sent all together to a slow server, they would be refused or time out, and be sent again.
+ */
+const batchMax = 64
+
 export class PodControl {
   readonly #scope: ControllerScope
   readonly #recorder: Recorder
@@ -50,7 +56,11 @@ export class PodControl {
 
   /** Deletes exactly these pods, not others of their names. */
   *remove(owner: ApiObject, pods: readonly Pod[]): Flow<Controlled> {
-    const errors = (yield* this.#scope.all(pods.map(pod => this.#removeOne(owner, pod)))).filter(error => error !== undefined)
+    const errors: ApiError[] = []
+    for (let first = 0; first < pods.length; first += batchMax) {
+      const flows = pods.slice(first, first + batchMax).map(pod => this.#removeOne(owner, pod))
+      errors.push(...(yield* this.#scope.all(flows)).filter(error => error !== undefined))
+    }
     const count = pods.length - errors.length
     if (errors[0] === undefined) return { count }
     return { count, failure: { reason: 'FailedDelete', message: `unable to delete pods: ${errors[0].message}` } }
@@ -79,10 +89,10 @@ export class PodControl {
   }
 }
 
-/** Sizes of the batches in which `count` creations are tried: the next one doubles only after a success. */
+/** Sizes of the batches in which `count` creations are tried: the next one doubles only after a success, up to `batchMax`. */
 export function slowStart(count: number): number[] {
   const batches: number[] = []
-  for (let left = count, size = 1; left > 0; left -= batches.at(-1) as number, size *= 2) batches.push(Math.min(size, left))
+  for (let left = count, size = 1; left > 0; left -= size, size = Math.min(2 * size, batchMax)) batches.push(Math.min(size, left))
   return batches
 }
 

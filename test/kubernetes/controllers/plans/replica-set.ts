@@ -45,6 +45,7 @@ t.test('how many pods to create, in which batches', async t => {
   t.equal(podsToCreate(replicaSet(2000), 0), 500)
   t.equal(podsToRemove(replicaSet(0), [pod('a'), pod('b')], [], nowMs).length, 2)
   t.strictSame(slowStart(10), [1, 2, 4, 3])
+  t.strictSame(slowStart(200), [1, 2, 4, 8, 16, 32, 64, 64, 9])
   t.strictSame(slowStart(0), [])
 })
 
