@@ -117,6 +117,11 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
       server.parts.flowControl.announce(id, later)
       return later
     },
+    slice(ctx, { server }, { id, flow }) {
+      const later = ctx.defer()
+      server.parts.flowControl.slices.announce(id, flow, later)
+      return later
+    },
     turn(ctx, { server }, ticket) {
       const later = ctx.defer()
       server.parts.keyedQueue.announce(ticket, later)
@@ -137,6 +142,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
   },
   settled(_ctx, { server }) {
     server.feed.settled()
+    server.parts.flowControl.slices.settled()
     server.recorder?.send()
   },
   timers: {

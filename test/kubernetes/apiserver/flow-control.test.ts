@@ -9,6 +9,8 @@ import { inOrder, matches } from '../../../lib/kubernetes/apiserver/flowcontrol/
 import { RetryAfter } from '../../../lib/kubernetes/apiserver/flowcontrol/retry-after.js'
 import { allotted, sharesOf } from '../../../lib/kubernetes/apiserver/flowcontrol/shares.js'
 import { shuffleShard } from '../../../lib/kubernetes/apiserver/flowcontrol/shuffle-sharding.js'
+import { sliceMs } from '../../../lib/kubernetes/apiserver/flowcontrol/time-slices.js'
+import type { ApiServer } from '../../../lib/kubernetes/apiserver/index.js'
 import type { FlowSchema, PriorityLevelConfiguration } from '../../../lib/kubernetes/kinds/index.js'
 import { type AnyActor, type Flow, sleep } from '../../../lib/runtime/actor/index.js'
 import { TestCluster } from './fixture-cluster.js'
@@ -198,4 +200,42 @@ t.test('requests wait and are refused by what the objects say', async t => {
   isHeld = false
   t.hasStrict(await Promise.all([first, second]), [{ status: 201 }, { status: 201 }])
   await cluster.until('all have left', () => gate?.stateOf('narrow')?.isIdle === true)
+})
+
+t.test('a starved thread serves elections at once, and the others in turn', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  await cluster.until('complete', () => cluster.facts('control-0/apiserver').complete === true)
+  // Its clock stands still, but for what each request that begins takes of it.
+  const { host } = cluster
+  const { flowControl, authorization } = (cluster.servers[0] as ApiServer).parts
+  let nowMs = host.nowMs()
+  host.nowMs = () => nowMs
+  let costMs = sliceMs / 2
+  const begun: string[] = []
+  const slow = {
+    decide(user: { name: string }, { resource }: Attributes) {
+      if (user.name.startsWith('system:kube-')) {
+        nowMs += costMs
+        begun.push(`${user.name} ${resource}`)
+      }
+      return { decision: 'allow' }
+    }
+  }
+  Object.assign(authorization, { authorizers: [slow] })
+  const [manager, scheduler] = ['control-0/controller-manager', 'control-0/scheduler']
+  const many = (count: number) => Array.from({ length: count }, () => cluster.get('/api/v1/namespaces/default/pods/a', manager))
+  const answers = await Promise.all([
+    ...many(30),
+    cluster.get('/api/v1/nodes/a', scheduler),
+    cluster.get('/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/a', manager)
+  ])
+  t.strictSame(new Set(answers.map(({ status }) => status)), new Set([404]), 'all are served')
+  t.ok(begun.indexOf('system:kube-controller-manager leases') <= 3, 'the Lease waits for one slice')
+  t.ok(begun.indexOf('system:kube-scheduler nodes') <= 5, 'another user waits for one turn')
+
+  costMs = 5_000
+  const refused = (await Promise.all(many(12))).filter(({ status }) => status === 429)
+  t.hasStrict(refused[0]?.body, { details: { retryAfterSeconds: 1 } }, 'whose turn would come too late is told in time')
+  await cluster.until('all have left', () => flowControl.stateOf('workload-high')?.isIdle === true)
 })

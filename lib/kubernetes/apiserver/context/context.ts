@@ -22,6 +22,8 @@ export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
   open(): { readonly requests: readonly OpenRequest[] }
   /** Answered when there are seats for that request. */
   seat(request: { readonly id: number }): void
+  /** Answered when that request, which has its seats, may begin. */
+  slice(request: { readonly id: number; readonly flow: string }): void
   /** Answered when that ticket is the first of its line. */
   turn(ticket: Ticket): void
   /** From now on these rules, and no others, are in force. */

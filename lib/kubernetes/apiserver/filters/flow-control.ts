@@ -12,7 +12,7 @@ export const flowControl = ({ flowControl: seats }: { flowControl: FlowControl }
     const seat = seats.arrive(incoming.user, target, attributes)
     exchange.seat = seat
     exchange.marks = incoming.audited === undefined ? seat.class.headers : { ...marks, ...seat.class.headers }
-    if (seat.state === 'waiting') return seats.wait(seat, incoming.timeoutMs)
+    if (!seats.mayBegin(seat, attributes)) return seats.wait(seat, incoming.user, attributes, incoming.timeoutMs)
   },
   end: ({ seat }) => seats.leave(seat)
 })

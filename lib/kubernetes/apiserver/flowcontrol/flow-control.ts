@@ -1,7 +1,7 @@
 // FlowControl: how requests come in: as many at once as their priority level has seats, and of those who wait one flow after the other.
 //
 // What it decides is in `fair-queuing.ts` and `shares.ts`. Here it is found out which level a request is of, and whoever has to wait is held up. A request
-// for which there are seats passes in the same turn.
+// for which there are seats passes in the same turn, unless the thread is behind (`time-slices.ts`).
 
 import { ask, type Flow, type Later } from '../../../runtime/actor/index.js'
 import type { Family } from '../../../runtime/std/index.js'
@@ -23,12 +23,15 @@ import { distinguisherOf, matches } from './flow-schemas.js'
 import { configured, isOf } from './priority-levels.js'
 import { RetryAfter } from './retry-after.js'
 import { allotted, type Share, seatsTotal, sharesOf } from './shares.js'
+import { TimeSlices } from './time-slices.js'
 import { TooManyRequests } from './too-many-requests.js'
 import { widthOf } from './width.js'
 
 /** Of the time that a request has, as upstream. */
 const waitShare = 1 / 4
 const waitMsMax = 60_000
+/** With the wait for the thread. What begins later would not be answered in time, and its client could not know what became of it. */
+const waitsShare = 2 / 3
 /** Seats are borrowed when somebody has to wait, and no more often than this. */
 const borrowEveryMs = 10_000
 const widthMax = 100
@@ -64,7 +67,12 @@ export interface Seat extends Entrant {
   later?: Later<void>
 }
 
+/** Those who never wait for the thread: the exempt, and whoever takes part in an election. Nodes are too many, and have time. */
+const isUrgent = (seat: Seat, { resource, namespace }: Attributes): boolean =>
+  seat.class.level.share.isExempt || (resource === 'leases' && namespace !== 'kube-node-lease')
+
 export class FlowControl {
+  readonly slices: TimeSlices
   readonly #ctx: ServerContext
   readonly #reader: CacheReader
   #isStale = true
@@ -79,14 +87,30 @@ export class FlowControl {
   constructor(reader: CacheReader) {
     this.#ctx = reader.ctx
     this.#reader = reader
+    this.slices = new TimeSlices(reader.ctx)
     for (const kind of [flowSchemaKind, priorityLevelConfigurationKind] as readonly unknown[] as readonly Kind[])
       reader.cache.follow(kind, () => {
         this.#isStale = true
       })
   }
 
-  /** Waits in its queue for a part of the time that the request has. Throws `TooManyRequests` if that is not enough. */
-  *wait(seat: Seat, timeoutMs: number): Flow<void> {
+  /** Whether a request that has arrived may begin at once. If not, it has to `wait`. */
+  mayBegin(seat: Seat, attributes: Attributes): boolean {
+    return seat.state !== 'waiting' && (this.slices.hasRoom() || isUrgent(seat, attributes))
+  }
+
+  /** Waits for seats, and then for the thread, for a part of the time that the request has. Throws `TooManyRequests` if that is not enough. */
+  *wait(seat: Seat, user: User, attributes: Attributes, timeoutMs: number): Flow<void> {
+    const untilMs = this.#ctx.nowMs + timeoutMs * waitsShare
+    if (seat.state === 'waiting') yield* this.#waitInQueue(seat, timeoutMs)
+    if (this.mayBegin(seat, attributes)) return
+    // By user, whatever its schema distinguishes: each controller has its turn. By level too: a kubelet's Lease does not wait behind its pods.
+    const flow = `${seat.class.level.name} ${user.name}`
+    if (yield* this.slices.wait(seat.id, flow, Math.max(1, untilMs - this.#ctx.nowMs))) return
+    throw this.#refusal(seat.class, 'time-out', 1) // It has waited for long already: a longer pause would leave the thread idle.
+  }
+
+  *#waitInQueue(seat: Seat, timeoutMs: number): Flow<void> {
     this.#waiting.set(seat.id, seat)
     const { counts } = seat.class
     counts.waiting++
@@ -148,10 +172,10 @@ export class FlowControl {
     for (const { later } of served as readonly Seat[]) if (later !== undefined) this.#ctx.answer(later, undefined)
   }
 
-  #refusal({ level, headers, counts }: Class, why: Refused): TooManyRequests {
+  #refusal({ level, headers, counts }: Class, why: Refused, afterSeconds?: number): TooManyRequests {
     counts.served--
     counts.refuse(why)
-    return new TooManyRequests(headers, level.retryAfter.refuse(this.#ctx.nowMs))
+    return new TooManyRequests(headers, afterSeconds ?? level.retryAfter.refuse(this.#ctx.nowMs))
   }
 
   #classOf(user: User, attributes: Attributes): Class {
