@@ -149,7 +149,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
     bookmarks: (_ctx, { server }) => server.sendBookmarks(),
     expiry(ctx, { server }) {
       ctx.timer('expiry', 'cluster', expireEveryMs)
-      ctx.run(server.expireEvents())
+      ctx.run(server.parts.expiry.expire())
     }
   }
 }

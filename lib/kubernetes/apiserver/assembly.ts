@@ -3,6 +3,7 @@
 import { Joins } from '../../runtime/actor/index.js'
 import { AdmissionChain } from './admission/admission.js'
 import type { PluginContext } from './admission/plugin.js'
+import { podsMaxDefault } from './admission/plugins/pod-limit.js'
 import { plugins } from './admission/plugins.js'
 import type { Aggregating } from './aggregation/forwarding.js'
 import { Remotes } from './aggregation/remotes.js'
@@ -26,6 +27,7 @@ import type { ServerOptions } from './options.js'
 import { Catalogue } from './resources/catalogue.js'
 import { ServedSchemas } from './resources/schemas.js'
 import { EncryptionTransformer } from './storage/encryption/encryption-transformer.js'
+import { Expiry, eventsMaxDefault } from './storage/expiry.js'
 import { KeyedQueue } from './storage/keyed-queue.js'
 import { RevisionAges } from './storage/revision-ages.js'
 import type { CacheReader, Storage } from './storage/storage.js'
@@ -62,12 +64,14 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
 
   const keyedQueue = new KeyedQueue(ctx)
   const joins = new Joins(ctx, later => ctx.answer(later, undefined))
+  const expiry = new Expiry(storage, joins, options.limits?.eventsMax ?? eventsMaxDefault)
   const pluginContext: PluginContext = {
     ...scheme,
     authorization,
     keyedQueue,
     joins,
     ranges,
+    podsMax: options.limits?.podsMax ?? podsMaxDefault,
     mountsTokens: signingKey !== undefined,
     isPlain
   }
@@ -91,5 +95,5 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   }
 
   const forFilters = { authenticator, authentication, authorization, audit, flowControl, metrics, aggregation, registry, virtual, paths }
-  return { ...forFilters, ctx, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins }
+  return { ...forFilters, ctx, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins, expiry }
 }

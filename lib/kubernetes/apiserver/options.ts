@@ -40,6 +40,8 @@ export interface ServerOptions {
   readonly admissionPlugins?: readonly string[] | undefined
   /** Admission plugins that are not there, though they are by default. */
   readonly disabledAdmissionPlugins?: readonly string[] | undefined
+  /** How many of them a cluster may have. Only tests ask for less than the default. */
+  readonly limits?: { readonly podsMax?: number; readonly eventsMax?: number } | undefined
   readonly settings?: ApiserverSettings | undefined
   /** Where the main thread answers for the group kabuki.dev. Absent: that group is not served. */
   readonly controlSocket?: string | undefined

@@ -5,7 +5,7 @@
 import { type HttpRequest, httpPort } from '../../io/http/index.js'
 import { doubt, type Flow, type Refusal, type Running, type Turn } from '../../runtime/actor/index.js'
 import type { ApiRequest, ApiResponse } from '../client/index.js'
-import { customResourceDefinitionKind, type Kind } from '../kinds/index.js'
+import { customResourceDefinitionKind, eventKind, type Kind } from '../kinds/index.js'
 import { errors } from '../object/index.js'
 import { Availability } from './aggregation/availability.js'
 import { assemble, type Parts } from './assembly.js'
@@ -35,7 +35,6 @@ import { errorReply, respond } from './request/replies.js'
 import { StreamedAnswer } from './request/streamed-answer.js'
 import type { Resource } from './resources/catalogue.js'
 import { followSettings } from './settings-reload.js'
-import { expireEvents } from './storage/expiry.js'
 import { Feed } from './storage/watch-cache/feed.js'
 import { Broadcast, type Outlet } from './verbs/broadcast.js'
 import { ConvertedWatches } from './verbs/converted-watches.js'
@@ -76,6 +75,7 @@ export class ApiServer {
     const crds = new CrdReconciler(this.parts.registry, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge))
     new Availability(this.parts.aggregation, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge)).start()
     cache.follow(customResourceDefinitionKind as unknown as Kind, cacher => crds.follow(cacher))
+    cache.follow(eventKind as unknown as Kind, cacher => this.parts.expiry.follow(cacher))
     const server = this
     this.#late = new ConvertedWatches(this.parts.registry, this.broadcast, () => this.#outlet)
     this.#outlet = {
@@ -243,8 +243,6 @@ export class ApiServer {
     this.#ctx.timer('bookmarks', 'real', bookmarkEveryMs)
     this.#late.sendBookmarks()
   }
-
-  readonly expireEvents = (): Flow<void> => expireEvents(this.parts.storage)
 
   #endWatches(): void {
     const { status } = errors.tooOldForCache('0', String(this.parts.storage.cache.revision))

@@ -4,7 +4,7 @@
 //
 // As client-go's correlator: the same event again raises `count` of the first by a patch; more than ten alike (same object, type
 // and reason, other messages) within ten minutes become one "(combined from similar events)"; a source may tell of one object
-// 25 times in a burst, then once in five minutes. Over a bound, events are dropped and counted.
+// 25 times in a burst, then once in five minutes, and as often warn of it. Over a bound, events are dropped and counted.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import type { Event } from '../kinds/index.js'
@@ -64,7 +64,7 @@ export class Recorder {
   ): void {
     const regarding = referenceOf(about)
     const objectKey = `${regarding.kind}/${regarding.namespace ?? ''}/${regarding.name}/${regarding.uid ?? ''}`
-    if (!this.#allowed(objectKey) || this.#waitingCount >= waitingMax) {
+    if (!this.#allowed(`${objectKey}/${type}`) || this.#waitingCount >= waitingMax) {
       this.dropped++
       return
     }

@@ -97,6 +97,7 @@ export interface ClusterOptions {
   readonly gates?: ApiserverArgs['gates']
   readonly admissionPlugins?: readonly string[]
   readonly ranges?: ApiserverArgs['ranges']
+  readonly limits?: ApiserverArgs['limits']
 }
 
 export class TestCluster {
@@ -105,14 +106,23 @@ export class TestCluster {
   readonly directory = mkdtempSync(join(tmpdir(), 'kabuki-server-'))
   readonly stores: readonly StoreRef[]
   pki: Pki | undefined
-  readonly #given: Pick<ApiserverArgs, 'listedTokens' | 'settings' | 'gates' | 'admissionPlugins' | 'ranges'>
+  readonly #given: Pick<ApiserverArgs, 'listedTokens' | 'settings' | 'gates' | 'admissionPlugins' | 'ranges' | 'limits'>
   port = 0
   /** The apiservers as they are inside: for what nobody can ask for from without. */
   readonly servers: ApiServer[] = []
   readonly #callers = new Set<string>()
 
-  private constructor({ members = 1, ports = {}, listedTokens = [], settings, gates, ranges, admissionPlugins = [] }: ClusterOptions) {
-    this.#given = { listedTokens, settings, ...(gates && { gates }), ...(ranges && { ranges }), admissionPlugins }
+  private constructor({
+    members = 1,
+    ports = {},
+    listedTokens = [],
+    settings,
+    gates,
+    ranges,
+    limits,
+    admissionPlugins = []
+  }: ClusterOptions) {
+    this.#given = { listedTokens, settings, limits, ...(gates && { gates }), ...(ranges && { ranges }), admissionPlugins }
     this.host = new TestHost({ http: http(), process: processUsage(), resources: resources(), secrets: secrets(), ...ports })
     this.stores = Array.from({ length: members }, (_, index) => `control-${index}/store` as StoreRef)
   }

@@ -123,3 +123,26 @@ t.test('a rollout that cannot succeed keeps what works, and says so in time', as
   cluster.patch('web', setImage('web', 'good'))
   cluster.until('undone', () => cluster.complete('web') && cluster.images().length === 3)
 })
+
+t.test('a million replicas that are refused after some are told of, tried ever more seldom, and can be scaled down', async t => {
+  const cluster = new Cluster({ seed: 33 })
+  const { world, history } = cluster
+  const message = 'pods "web-" is forbidden: there is no room'
+  const body = new TextEncoder().encode(JSON.stringify({ kind: 'Status', code: 403, reason: 'Forbidden', message }))
+  let refusals = 0
+  history.intercept = ({ method, path }) => {
+    if (method !== 'POST' || !/\/pods(\?|$)/.test(path) || cluster.all(resources.pods).length < 40) return undefined
+    refusals++
+    return { status: 403, body }
+  }
+  cluster.create(cluster.deployment('web', { replicas: 1_000_000 }))
+  cluster.until('it has failed', () => cluster.reason('web', 'ReplicaFailure') === 'FailedCreate')
+  world.run(world.nowMs + 60_000)
+  const warning = cluster.all<Event>(resources.events).find(({ reason }) => reason === 'FailedCreate')
+  t.equal(warning?.message, `Error creating: ${message}`, 'though more pods were created than their events may tell of')
+  refusals = 0
+  world.run(world.nowMs + 120_000)
+  t.ok(refusals <= 2, `${refusals} tries in two minutes`)
+  cluster.patch('web', { replicas: 3 })
+  cluster.until('scaled down', () => cluster.complete('web') && cluster.reason('web', 'ReplicaFailure') === undefined)
+})

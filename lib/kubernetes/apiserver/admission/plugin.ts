@@ -34,6 +34,8 @@ export interface PluginContext extends Scheme {
   readonly keyedQueue: KeyedQueue
   readonly joins: Joins
   readonly ranges: ServiceRanges
+  /** Of the whole cluster. */
+  readonly podsMax: number
   /** The server has a key to sign the tokens of service accounts with. */
   readonly mountsTokens: boolean
   /** The server runs alone, and does not do the work of upstream's controllers. */

@@ -17,6 +17,7 @@ import { limitRanger } from './plugins/limit-ranger.js'
 import { namespaceLifecycle } from './plugins/namespace-lifecycle.js'
 import { nodeRestriction } from './plugins/node-restriction.js'
 import { ownerReferences } from './plugins/owner-references.js'
+import { podLimit } from './plugins/pod-limit.js'
 import { podTopologyLabels } from './plugins/pod-topology-labels.js'
 import { priority } from './plugins/priority.js'
 import { resourceQuota } from './plugins/resource-quota.js'
@@ -69,5 +70,6 @@ export const plugins: readonly Plugin[] = [
   roleEscalation,
   serviceAllocation,
   serviceEndpoints,
+  podLimit,
   resourceQuota
 ]
