@@ -5,7 +5,16 @@
 // Answers 429 and 5xx that say when to retry are honoured, as client-go does.
 
 import { ask, type Context, type Failure, type Flow, type Outcome, open, type Source } from '../../runtime/actor/index.js'
-import { type ApiList, type ApiObject, apiVersionOf, type DeleteOptions, type Json, withoutNulls } from '../object/index.js'
+import {
+  type ApiList,
+  type ApiObject,
+  apiVersionOf,
+  type DeleteOptions,
+  excerptOf,
+  type Json,
+  Members,
+  withoutNulls
+} from '../object/index.js'
 import type { ApiRef, ApiRequest, ApiResponse, Heads } from './api-protocol.js'
 import { BackOff } from './back-off.js'
 import type { OwnWrites } from './own-writes.js'
@@ -28,7 +37,7 @@ export interface CallOptions {
   readonly timeoutMs?: number
 }
 
-interface RequestOptions extends CallOptions {
+interface RequestOptions extends CallOptions, Pick<WriteOptions, 'members'> {
   readonly contentType?: string
   readonly heads?: Heads | undefined
   /** What is answered to a success is nothing to the caller: reading it costs as much as writing the request. */
@@ -49,11 +58,14 @@ export interface ListOptions extends CallOptions {
 export interface WatchOptions extends Omit<ListOptions, 'limit' | 'continue'> {
   readonly allowWatchBookmarks?: boolean
   readonly timeoutSeconds?: number
+  readonly deltas?: boolean
 }
 
 export interface WriteOptions extends CallOptions {
   readonly subresource?: string
   readonly dryRun?: boolean
+  /** Of the answer only these members are read, and its metadata without managedFields: the others are missing, whatever its type says. */
+  readonly members?: readonly string[]
 }
 
 export interface PatchOptions extends WriteOptions {
@@ -197,7 +209,7 @@ export class ApiClient {
 
   /** Any request: discovery, `/livez`, a subresource of its own shape. */
   *call<V>(method: ApiRequest['method'], path: string, body?: unknown, options: RequestOptions = {}): Flow<Result<V>> {
-    const { contentType, heads = false, isBlind = false } = options
+    const { contentType, heads = false } = options
     const request: ApiRequest = {
       method,
       path,
@@ -205,7 +217,7 @@ export class ApiClient {
       ...(heads ? { heads } : {}),
       ...(body === undefined ? {} : { body: encoder.encode(JSON.stringify(body)) })
     }
-    const result = yield* this.#exchange(request, options.timeoutMs ?? this.#options.timeoutMs ?? callTimeoutMs, isBlind)
+    const result = yield* this.#exchange(request, options.timeoutMs ?? this.#options.timeoutMs ?? callTimeoutMs, options)
     return result as Result<V>
   }
 
@@ -214,18 +226,18 @@ export class ApiClient {
    * is the informer's to say.
    */
   *watch(resource: Resource, options: WatchOptions): Flow<Result<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
-    const { namespace, timeoutMs, heads, ...query } = options
-    return yield* this.watchAt(resourcePath(resource, { namespace }) + queryText({ watch: true, ...query }), timeoutMs, heads)
+    const { namespace, timeoutMs, heads = false, deltas = false, ...query } = options
+    return yield* this.watchAt(resourcePath(resource, { namespace }) + queryText({ watch: true, ...query }), timeoutMs, { heads, deltas })
   }
 
   /** As `watch`, by its path. */
   *watchAt(
     path: string,
     timeoutMs = attemptTimeoutMs,
-    heads: Heads = false
+    form: Pick<ApiRequest, 'heads' | 'deltas'> = {}
   ): Flow<Result<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
     const apiserver = this.apiserver
-    const request: ApiRequest = heads ? { method: 'GET', path, heads } : { method: 'GET', path }
+    const request: ApiRequest = { method: 'GET', path, ...form }
     const opened: Outcome<Source<Uint8Array>> = yield* open(apiserver, timeoutMs, 'watch', request)
     if (opened.ok) return ok({ source: opened.value, apiserver })
     if (isTransport(opened.error)) this.failedAt(apiserver)
@@ -245,7 +257,7 @@ export class ApiClient {
     if (uid !== undefined) this.#options.writes?.note(resource, { is, metadata: { ...(namespace === '' ? {} : { namespace }), name, uid } })
   }
 
-  *#exchange(request: ApiRequest, timeoutMs: number, isBlind: boolean): Flow<Result<unknown>> {
+  *#exchange(request: ApiRequest, timeoutMs: number, options: RequestOptions): Flow<Result<unknown>> {
     const deadlineMs = this.#ctx.nowMs + timeoutMs
     const backOff = new BackOff(retryLimits, this.#ctx.random)
     for (let tries = 1; ; tries++) {
@@ -253,7 +265,7 @@ export class ApiClient {
       const apiserver = this.apiserver
       const attemptMs = Math.min(leftMs, this.#options.attemptTimeoutMs ?? attemptTimeoutMs)
       const outcome: Outcome<ApiResponse> = yield* ask(apiserver, attemptMs, 'request', request)
-      const result = outcome.ok ? decodeResponse(outcome.value, isBlind) : failed(refusalError(outcome.error))
+      const result = outcome.ok ? decodeResponse(outcome.value, options) : failed(refusalError(outcome.error))
       if (outcome.ok) this.heardFrom(apiserver)
       else if (isTransport(outcome.error)) this.failedAt(apiserver)
       const delayMs = this.#retryMs(request, outcome, result, tries, backOff)
@@ -315,9 +327,9 @@ const transportCodes: ReadonlySet<string> = new Set(['timeout', 'cancelled', 'ov
 /** It did not reach a handler, or no answer came back; anything else is the apiserver's own word. */
 const isTransport = (failure: Failure): boolean => transportCodes.has(failure.code)
 
-function decodeResponse({ status, body }: ApiResponse, isBlind: boolean): Result<unknown> {
+function decodeResponse({ status, body }: ApiResponse, { isBlind, members }: RequestOptions): Result<unknown> {
   if (isBlind && status < 400) return ok(undefined)
-  const text = decoder.decode(body)
+  const text = decoder.decode(members === undefined || status >= 400 ? body : excerptOf(new Members(body), members))
   let value: unknown
   try {
     value = text === '' ? undefined : withoutNulls(JSON.parse(text), text)

@@ -25,6 +25,11 @@ export interface ApiRequest {
   readonly contentType?: string // Of the body; default application/json.
   readonly body?: Uint8Array
   readonly heads?: Heads
+  /**
+   * Of a watch whose client keeps all that it is told, as informers do. Events may lack managedFields, and with `heads` all but the metadata. One
+   * that has `since`, a revision, has for its object a delta (object/delta.ts) from the state of that revision.
+   */
+  readonly deltas?: boolean
 }
 
 export interface ApiResponse {

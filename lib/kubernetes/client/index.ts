@@ -34,5 +34,5 @@ export {
   type Result,
   statusError
 } from './result.js'
-export { type WatchEvent, watchEvents, watchHeads } from './watch-lines.js'
+export { type WatchEvent, watchEvents } from './watch-lines.js'
 export { type QueueOptions, WorkQueue } from './work-queue.js'

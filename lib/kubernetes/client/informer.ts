@@ -4,7 +4,7 @@
 // in between may be skipped (a relist shows only the newest), the last one never. A deletion that was not seen happening is told
 // with `finalStateKnown: false` and the last state known. It lists, watches from the list's revision, and after a failure of
 // the stream resumes from the last revision seen without a new list; it lists again only after `410 Expired`, or
-// after an event that the server could not send, such as one of an object that it cannot convert.
+// after an event that the server could not send, such as one of an object that it cannot convert, or after a delta from a state that it has not.
 // It says nothing about how old the copy is: a cut-off informer serves what it had.
 
 import type { Batch, Flow, Running, Source } from '../../runtime/actor/index.js'
@@ -15,7 +15,8 @@ import { BackOff } from './back-off.js'
 import { type Indexer, type Lister, ObjectStore } from './object-store.js'
 import type { Resource } from './resource.js'
 import { type ApiError, isExpired, statusError } from './result.js'
-import { lightEvents, watchHeads, withoutManagedFields } from './watch-lines.js'
+import { Sharing } from './sharing.js'
+import { headEvents, type InformerEvent, lightEvents, withoutManagedFields } from './watch-lines.js'
 
 export interface Handler<T> {
   /** `initial`: it was there when the informer first listed. */
@@ -157,6 +158,7 @@ export class Informer<T extends ApiObject> {
     const { resource, namespace, labelSelector, fieldSelector } = this.#options
     const heads = headsOf(this.#options)
     const items: T[] = []
+    const sharing = new Sharing()
     let page: string | undefined
     let limit: number | undefined = pageItems
     const beganMs = this.#ctx.nowMs
@@ -177,7 +179,7 @@ export class Informer<T extends ApiObject> {
         limit = undefined
         continue
       }
-      for (const item of result.value.items) items.push(this.#kept(withoutManagedFields(item)))
+      for (const item of result.value.items) items.push(sharing.of(this.#kept(withoutManagedFields(item))))
       page = result.value.metadata.continue
       if (page === undefined || page === '') {
         this.#replace(items, result.value.metadata.resourceVersion ?? '')
@@ -189,7 +191,7 @@ export class Informer<T extends ApiObject> {
   #replace(items: readonly T[], revision: string): void {
     const present = new Set(items.map(item => objectKey(item.metadata)))
     for (const key of [...this.#store.keys()]) if (!present.has(key)) this.#forget(key, undefined)
-    for (const item of items) this.#take(item, !this.#listed, true)
+    for (const item of items) this.#take(objectKey(item.metadata), item, !this.#listed, true)
     this.#revision = revision
     for (const handler of this.#handlers) handler.listed?.()
     if (this.#listed) return
@@ -210,6 +212,7 @@ export class Informer<T extends ApiObject> {
       labelSelector,
       fieldSelector,
       heads,
+      deltas: true,
       resourceVersion: this.#revision,
       allowWatchBookmarks: true,
       timeoutSeconds: Math.floor(watchSecondsMin * (1 + this.#ctx.random()))
@@ -256,8 +259,9 @@ export class Informer<T extends ApiObject> {
   }
 
   #events(item: Uint8Array): 'failed' | 'expired' | undefined {
-    const read = this.#options.metadataOnly === true ? watchHeads : lightEvents
-    for (const { type, object } of read<T>(item)) {
+    const read = this.#options.metadataOnly === true ? headEvents : lightEvents
+    for (const event of read<T>(item)) {
+      const { type, object } = event
       if (type === 'ERROR') {
         const error = statusError((object as { code?: number }).code ?? 500, object)
         if (isExpired(error)) return 'expired'
@@ -265,22 +269,35 @@ export class Informer<T extends ApiObject> {
         return error.code === 500 ? 'expired' : 'failed'
       }
       const revision = object.metadata.resourceVersion
-      if (type === 'DELETED') this.#forget(objectKey(object.metadata), this.#kept(object))
-      else if (type !== 'BOOKMARK') this.#take(this.#kept(object), false)
+      if (type !== 'BOOKMARK' && !this.#apply(event)) {
+        this.#ctx.log('watch has a gap', { resource: this.resource.plural, key: event.key, since: event.since })
+        return 'expired'
+      }
       if (revision !== undefined) this.#revision = revision
     }
     return undefined
   }
 
+  /** False: an event before this one is missing. */
+  #apply(event: InformerEvent<T>): boolean {
+    const { type, key } = event
+    const old = this.#store.get(key)
+    const object = event.after(old)
+    // What is told again is no gap.
+    if (object === undefined) return old === undefined ? type === 'DELETED' : !isNewer(event.object, old)
+    if (type === 'DELETED') this.#forget(key, this.#kept(object))
+    else this.#take(key, this.#kept(object), false)
+    return true
+  }
+
   // The store and its handlers ------------------------------------------------------------------------
 
   /** What is listed counts even if it is older: an etcd that is restored with its revision bumped brings older objects back. */
-  #take(object: T, initial: boolean, isListed = false): void {
-    const key = objectKey(object.metadata)
+  #take(key: string, object: T, initial: boolean, isListed = false): void {
     const old = this.#store.get(key)
     if (old !== undefined && !isNewer(object, old) && !(isListed && isNewer(old, object))) return
     const isKept = this.#options.tiedOnly !== true || isTied(object)
-    if (isKept) this.#store.set(object)
+    if (isKept) this.#store.set(object, key)
     else this.#store.delete(key)
     if (old === undefined && !isKept) return
     // A name used again was deleted in between, even if a relist did not show it.

@@ -32,10 +32,10 @@ export const indexers = {
 
 export class ObjectStore<T extends ApiObject> implements Lister<T> {
   readonly #objects = new Map<string, T>()
-  readonly #indexes = new Map<string, { readonly indexer: Indexer<T>; readonly keys: Map<string, Set<string>> }>()
+  readonly #indexes = new Map<string, { readonly indexer: Indexer<T>; readonly objects: Map<string, Map<string, T>> }>()
 
   constructor(indexersByName: Readonly<Record<string, Indexer<T>>> = {}) {
-    for (const [name, indexer] of Object.entries(indexersByName)) this.#indexes.set(name, { indexer, keys: new Map() })
+    for (const [name, indexer] of Object.entries(indexersByName)) this.#indexes.set(name, { indexer, objects: new Map() })
   }
 
   get size(): number {
@@ -57,24 +57,22 @@ export class ObjectStore<T extends ApiObject> implements Lister<T> {
   byIndex(index: string, value: string): T[] {
     const entry = this.#indexes.get(index)
     if (entry === undefined) throw new Error(`no index ${index}`)
-    const found: T[] = []
-    for (const key of entry.keys.get(value) ?? []) found.push(this.#objects.get(key) as T)
-    return found
+    const found = entry.objects.get(value)
+    return found === undefined ? [] : [...found.values()]
   }
 
   /** Returns what was there before. Freezes the object. */
-  set(object: T): T | undefined {
-    const key = objectKey(object.metadata)
+  set(object: T, key = objectKey(object.metadata)): T | undefined {
     const old = this.#objects.get(key)
     deepFreeze(object)
     this.#objects.set(key, object)
-    for (const { indexer, keys } of this.#indexes.values()) {
+    for (const { indexer, objects } of this.#indexes.values()) {
       const values = indexer(object)
-      if (old !== undefined) for (const value of indexer(old)) if (!values.includes(value)) removeFrom(keys, value, key)
+      if (old !== undefined) for (const value of indexer(old)) if (!values.includes(value)) removeFrom(objects, value, key)
       for (const value of values) {
-        const set = keys.get(value)
-        if (set === undefined) keys.set(value, new Set([key]))
-        else set.add(key)
+        const found = objects.get(value)
+        if (found === undefined) objects.set(value, new Map([[key, object]]))
+        else found.set(key, object)
       }
     }
     return old
@@ -84,7 +82,7 @@ export class ObjectStore<T extends ApiObject> implements Lister<T> {
     const old = this.#objects.get(key)
     if (old === undefined) return undefined
     this.#objects.delete(key)
-    for (const { indexer, keys } of this.#indexes.values()) for (const value of indexer(old)) removeFrom(keys, value, key)
+    for (const { indexer, objects } of this.#indexes.values()) for (const value of indexer(old)) removeFrom(objects, value, key)
     return old
   }
 }
@@ -98,7 +96,7 @@ export function deepFreeze<V>(value: V): V {
   return Object.freeze(value)
 }
 
-function removeFrom(keys: Map<string, Set<string>>, value: string, key: string): void {
-  const set = keys.get(value)
-  if (set?.delete(key) === true && set.size === 0) keys.delete(value)
+function removeFrom(objects: Map<string, Map<string, unknown>>, value: string, key: string): void {
+  const found = objects.get(value)
+  if (found?.delete(key) === true && found.size === 0) objects.delete(value)
 }

@@ -1,17 +1,43 @@
 // Watch lines: what a piece of a watch says, as events. A piece is read once for all who are handed the same bytes, as many
 // watchers of one apiserver are where threads share them: so its objects are frozen.
 
-import { type ApiObject, withoutNulls } from '../object/index.js'
+import { type ApiObject, objectKey, withDelta, withoutNulls } from '../object/index.js'
 import { deepFreeze } from './object-store.js'
+import { Sharing } from './sharing.js'
 
 export interface WatchEvent<T> {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR'
   readonly object: T
 }
 
-/** What is shorter is read faster whole. */
-const largeBytes = 16 << 10
-const [quote, backslash, newline, opening, closing] = [0x22, 0x5c, 0x0a, 0x7b, 0x7d]
+/** An event as informers are told it. */
+export class InformerEvent<T extends ApiObject> {
+  readonly type: WatchEvent<T>['type']
+  /** With `since` only a delta. */
+  readonly object: T
+  /** The revision of the state that the delta is from. */
+  readonly since: string | undefined
+  readonly key: string
+  #whole: T | undefined
+
+  constructor(type: WatchEvent<T>['type'], object: T, since: string | undefined) {
+    this.type = type
+    this.object = object
+    this.since = since
+    this.key = type === 'ERROR' ? '' : objectKey(object.metadata)
+  }
+
+  /** The whole object, given the state that is known: one for all informers of the thread. Undefined: the delta is from another state. */
+  after(known: T | undefined): T | undefined {
+    if (this.since === undefined) return this.object
+    if (known?.metadata.resourceVersion !== this.since) return undefined
+    this.#whole ??= withDelta(known, this.object)
+    return this.#whole
+  }
+}
+
+/** A longer line shares nothing: its object would stay in memory as the last of its kind. */
+const sharedLengthMax = 32 << 10
 const decoder = new TextDecoder()
 
 /** As upstream's components: nobody here looks at them, and they are a third of a pod. Who writes an object without them changes nothing of them. */
@@ -22,61 +48,37 @@ export function withoutManagedFields<T extends ApiObject>(object: T): T {
   return object
 }
 
-/** `kept`: what is left of an object. */
-function reader(kept: (object: ApiObject) => ApiObject): <T extends ApiObject>(piece: Uint8Array) => readonly WatchEvent<T>[] {
-  const known = new WeakMap<Uint8Array, readonly WatchEvent<ApiObject>[]>() // Bytes that were sent are never changed.
-  const read = (line: string): WatchEvent<ApiObject> => {
-    const { type, object } = JSON.parse(line) as WatchEvent<ApiObject>
-    return deepFreeze({ type, object: withoutNulls(kept(object), line) })
-  }
-  return <T extends ApiObject>(piece: Uint8Array) => {
+function reader<Event>(read: (line: string) => Event): (piece: Uint8Array) => readonly Event[] {
+  const known = new WeakMap<Uint8Array, readonly Event[]>() // Bytes that were sent are never changed.
+  return piece => {
     let events = known.get(piece)
     if (events === undefined) {
       const lines = decoder.decode(piece).split('\n')
       events = lines.filter(line => line !== '').map(read)
       known.set(piece, events)
     }
-    return events as readonly WatchEvent<T>[]
+    return events
   }
 }
+
+function informerReader(): InformerReader {
+  const wholes = new Sharing()
+  const deltas = new Sharing()
+  return reader(line => {
+    const { type, object, since } = JSON.parse(line) as WatchEvent<ApiObject> & { readonly since?: string }
+    const light = withoutNulls(withoutManagedFields(object), line)
+    if (type === 'BOOKMARK' || line.length > sharedLengthMax) return new InformerEvent(type, deepFreeze(light), since)
+    return new InformerEvent(type, (since === undefined ? wholes : deltas).of(light), since)
+  }) as InformerReader
+}
+
+type InformerReader = <T extends ApiObject>(piece: Uint8Array) => readonly InformerEvent<T>[]
 
 /** As they were sent. */
-export const watchEvents = reader(object => object)
+export const watchEvents = reader(line => deepFreeze(withoutNulls(JSON.parse(line) as unknown, line))) as <T extends ApiObject>(
+  piece: Uint8Array
+) => readonly WatchEvent<T>[]
 /** For informers. */
-export const lightEvents = reader(withoutManagedFields)
-
-/** The same for who wants metadata alone: of a large object the rest is not read. A definition of a megabyte would cost 10 ms, and its thread 5 MB. */
-export function watchHeads<T extends ApiObject>(piece: Uint8Array): readonly WatchEvent<T>[] {
-  if (piece.length < largeBytes) return lightEvents(piece)
-  const events: WatchEvent<T>[] = []
-  for (let from = 0; from < piece.length; ) {
-    const end = piece.indexOf(newline, from)
-    const line = piece.subarray(from, end < 0 ? piece.length : end)
-    from += line.length + 1
-    if (line.length === 0) continue
-    const event = headOf<T>(line) ?? wholeOf<T>(decoder.decode(line))
-    withoutManagedFields(event.object)
-    events.push(deepFreeze(event))
-  }
-  return events
-}
-
-const wholeOf = <T>(line: string): WatchEvent<T> => withoutNulls(JSON.parse(line) as WatchEvent<T>, line)
-
-/** Undefined: metadata is not the first that the object has in braces. */
-function headOf<T extends ApiObject>(line: Uint8Array): WatchEvent<T> | undefined {
-  let depth = 0
-  let isText = false
-  for (let at = 0; at < line.length; at++) {
-    const byte = line[at]
-    if (byte === quote) isText = !isText
-    else if (isText) at += byte === backslash ? 1 : 0
-    else if (byte === opening) depth++
-    // Of the event, its object and its metadata the last ends first.
-    else if (byte === closing && --depth === 2) {
-      const event = JSON.parse(`${decoder.decode(line.subarray(0, at + 1))}}}`) as WatchEvent<T>
-      return event.type === undefined || event.object?.metadata === undefined ? undefined : event
-    }
-  }
-  return undefined
-}
+export const lightEvents = informerReader()
+/** For those that keep metadata only: their objects are like each other, and unlike whole ones. */
+export const headEvents = informerReader()

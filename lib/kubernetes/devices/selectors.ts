@@ -26,13 +26,14 @@ function isSelected({ device, driver }: PoolDevice, selectors: ExactRequest['sel
 function ask(device: Device, driver: string, expression: string): boolean | string {
   const known = answers.get(device) ?? new Map<string, boolean | string>()
   answers.set(device, known)
-  const before = known.get(expression)
+  const key = `${driver} ${expression}` // Slices of two drivers may share a device that reads the same.
+  const before = known.get(key)
   if (before !== undefined) return before
   const selector = selectorOf(expression)
   const found = typeof selector === 'string' ? `CEL compile error: ${selector}` : selector.matches(driver, device)
   const answer = typeof found === 'string' && typeof selector !== 'string' ? `CEL runtime error: ${found}` : found
   if (known.size >= compiledMax) known.clear()
-  known.set(expression, answer)
+  known.set(key, answer)
   return answer
 }
 

@@ -45,9 +45,9 @@ export function parseFieldSelector(text: string, fields: SelectableFields | unde
 }
 
 /** A field that is not there is the empty string, as upstream's. */
-export function matchesFields(selector: FieldSelector, fields: Readonly<Record<string, string>>): boolean {
+export function matchesFields(selector: FieldSelector, object: { field(name: string): string | undefined }): boolean {
   for (const { field, operator, value } of selector.requirements) {
-    if (((fields[field] ?? '') === value) !== (operator === '=')) return false
+    if (((object.field(field) ?? '') === value) !== (operator === '=')) return false
   }
   return true
 }

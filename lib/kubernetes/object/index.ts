@@ -17,6 +17,7 @@ export { findCondition, isConditionTrue, removeCondition, setCondition } from '.
 export { Fields } from './configuration.js'
 export { conversionText } from './conversion-text.js'
 export { isCustom } from './custom.js'
+export { deltaOf, excerptOf, withDelta } from './delta.js'
 export { age, humanDuration, shortHumanDuration } from './duration.js'
 export { readJson, writeJson } from './exact-json.js'
 export type { FieldError } from './field.js'
@@ -56,6 +57,7 @@ export {
   validateManagedFields,
   withoutEntries
 } from './managed-fields.js'
+export { Members } from './members.js'
 export {
   apiVersionOf,
   carryOverMetadata,

@@ -215,10 +215,10 @@ export class TestCluster {
   patch = (path: string, type: string, body: unknown, from?: string): Promise<Answer> =>
     this.request({ method: 'PATCH', path, contentType: `application/${type}`, body }, from)
 
-  watch(path: string, options: { from?: string; server?: number; slow?: boolean; heads?: ApiRequest['heads'] } = {}): Watching {
+  watch(path: string, options: { from?: string; server?: number; slow?: boolean } & Pick<ApiRequest, 'heads' | 'deltas'> = {}): Watching {
     const watching = new Watching()
-    const { from = 'root/test', server = 0, slow = false, heads = false } = options
-    this.#tell(from, 'watch', { request: { method: 'GET', path, heads }, watching, to: `control-${server}/apiserver`, slow })
+    const { from = 'root/test', server = 0, slow = false, ...form } = options
+    this.#tell(from, 'watch', { request: { method: 'GET', path, ...form }, watching, to: `control-${server}/apiserver`, slow })
     return watching
   }
 

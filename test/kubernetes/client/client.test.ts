@@ -1,14 +1,5 @@
 import t from 'tap'
-import {
-  ApiClient,
-  type ApiRef,
-  Informer,
-  isExpired,
-  Recorder,
-  resources,
-  watchEvents,
-  watchHeads
-} from '../../../lib/kubernetes/client/index.js'
+import { ApiClient, type ApiRef, Informer, isExpired, Recorder, resources, watchEvents } from '../../../lib/kubernetes/client/index.js'
 import type { ConfigMap, Event } from '../../../lib/kubernetes/kinds/index.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
@@ -375,34 +366,4 @@ t.test('a piece of a watch is read once, line by line, and nobody can change wha
   t.ok(Object.isFrozen(events[0]?.object.metadata.labels))
   t.not(watchEvents(piece.slice()), events, 'equal bytes elsewhere are other bytes')
   t.throws(() => watchEvents(text.encode('{"type":"ADDED"')))
-})
-
-t.test('of large objects that is read which says what they are', async t => {
-  const text = new TextEncoder()
-  const metadata = { name: 'a"}\\', labels: { '{': '\\"{' }, ownerReferences: [{ uid: 'é' }] }
-  const spec = { text: 'x'.repeat(20_000), metadata: { name: 'other' } }
-  const line = (object: object): string => JSON.stringify({ type: 'ADDED', object })
-  const pieceOf = (...objects: object[]): Uint8Array => text.encode(`${objects.map(line).join('\n')}\n`)
-  const cases: readonly (readonly [readonly object[], readonly object[]])[] = [
-    [[{ kind: 'A', metadata, spec }], [{ kind: 'A', metadata }]],
-    [
-      [
-        { kind: 'A', metadata, spec },
-        { kind: 'B', metadata: {} }
-      ],
-      [
-        { kind: 'A', metadata },
-        { kind: 'B', metadata: {} }
-      ]
-    ],
-    [[{ spec, metadata }], [{ spec, metadata }]],
-    [[{ kind: 'A', metadata }], [{ kind: 'A', metadata }]],
-    [[{ kind: 'A', items: [spec.text] }], [{ kind: 'A', items: [spec.text] }]]
-  ]
-  for (const [objects, heads] of cases)
-    t.strictSame(
-      watchHeads(pieceOf(...objects)).map(({ object }) => object),
-      heads
-    )
-  t.throws(() => watchHeads(pieceOf({ metadata, spec }).subarray(0, 40)))
 })

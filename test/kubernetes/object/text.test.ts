@@ -374,9 +374,10 @@ t.test('field selectors', async t => {
   const result = parse('status.phase!=Running,metadata.name==a')
   t.ok(result.ok)
   if (!result.ok) return
-  t.equal(matchesFields(result.selector, { 'metadata.name': 'a', 'status.phase': 'Pending' }), true)
-  t.equal(matchesFields(result.selector, { 'metadata.name': 'a', 'status.phase': 'Running' }), false)
-  t.equal(matchesFields(result.selector, { 'metadata.name': 'b' }), false)
+  const matches = (fields: Record<string, string>) => matchesFields(result.selector, { field: name => fields[name] })
+  t.equal(matches({ 'metadata.name': 'a', 'status.phase': 'Pending' }), true)
+  t.equal(matches({ 'metadata.name': 'a', 'status.phase': 'Running' }), false)
+  t.equal(matches({ 'metadata.name': 'b' }), false)
   t.equal(exactField(result.selector, 'metadata.name'), 'a')
   t.equal(exactField(result.selector, 'status.phase'), undefined)
   t.strictSame(parse('spec.x=1'), { ok: false, fault: 'field label not supported: spec.x' })

@@ -79,7 +79,7 @@ function* selectsNamespace(
   if (isItself) return matchesLabels(selectorOf(selector), labelsOf(admission.object))
   const entry = yield* findEntry(reader, namespaceKind, namespace)
   if (entry === undefined) throw namespaceMissing(namespace)
-  return matchesLabels(selectorOf(selector), entry.selectable.labels)
+  return matchesLabels(selectorOf(selector), entry.labels)
 }
 
 const namespaceMissing = (name: string): StatusError => errors.notFound({ group: '', resource: 'namespaces' }, name)

@@ -78,7 +78,8 @@ export function callOf(
   if (!isForwarded) checkQuery(wanted, query, incoming.contentType)
   // As upstream, a watch goes on: `timeoutSeconds` ends it.
   const askedMs = wanted.verb === 'watch' || isForwarded || isRelayed ? Number.POSITIVE_INFINITY : timeoutOf(query)
-  const inside = incoming.heads === 'tied' ? tiedForm : incoming.heads === true ? headsForm : insideForm
+  const form = incoming.heads === 'tied' ? tiedForm : incoming.heads === true ? headsForm : insideForm
+  const inside = incoming.deltas ? { ...form, deltas: true } : form
   const accepted = incoming.inside || isText ? inside : negotiate(incoming.accept, query, resource.kind.schema !== undefined)
   if (wanted.verb === 'watch') checkStreamed(accepted)
   return {

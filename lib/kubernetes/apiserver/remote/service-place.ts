@@ -63,5 +63,5 @@ export function placesOfService(reader: CacheReader, { namespace, name, port }: 
 /** Whoever writes slices by hand has no Endpoints. */
 const slicesOf = (reader: CacheReader, namespace: string, name: string): readonly EndpointSlice[] =>
   entriesOf(reader, endpointSliceKind, namespace)
-    .filter(entry => entry.selectable.labels?.['kubernetes.io/service-name'] === name)
+    .filter(entry => entry.labels?.['kubernetes.io/service-name'] === name)
     .map(entry => entry.object() as EndpointSlice)

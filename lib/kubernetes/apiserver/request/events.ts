@@ -15,3 +15,15 @@ const tail = encoder.encode('}\n')
 export type EventType = keyof typeof heads
 
 export const eventLine = (type: EventType, object: Uint8Array): Uint8Array => concatBytes([heads[type], object, tail])
+
+/** `since`: the revision of the state that the delta is from. */
+export function deltaLine(type: EventType, delta: Uint8Array, since: number): Uint8Array {
+  const head = heads[type]
+  const end = `,"since":"${since}"}\n`
+  const at = head.length + delta.length
+  const line = new Uint8Array(at + end.length)
+  line.set(head)
+  line.set(delta, head.length)
+  for (let index = 0; index < end.length; index++) line[at + index] = end.charCodeAt(index)
+  return line
+}

@@ -19,8 +19,9 @@ export interface Incoming {
   readonly repeated?: HttpRequest['repeated']
   /** It came by message. */
   readonly inside: boolean
-  /** Then: whether the metadata of large objects is enough, and whether only tied objects matter. */
+  /** Then: whether the metadata of large objects is enough, and whether only tied objects matter; whether a watch may tell deltas. */
   readonly heads?: ApiRequest['heads'] | undefined
+  readonly deltas: boolean
   readonly agent: string
   /** The filters fill in these four. Undefined: its credentials are not good. */
   user: User | undefined
@@ -47,6 +48,7 @@ export function incomingOfHttp(request: HttpRequest, timeoutMs: number): Incomin
     repeated: request.repeated,
     inside: false,
     heads: undefined,
+    deltas: false,
     agent: (headers['user-agent'] ?? 'unknown').split('/')[0] as string,
     user: undefined,
     audited: undefined,
@@ -70,6 +72,7 @@ export function incomingOfMessage(from: string, request: ApiRequest, timeoutMs: 
     repeated: undefined,
     inside: true,
     heads: request.heads,
+    deltas: request.deltas === true,
     agent,
     user: undefined,
     audited: undefined,

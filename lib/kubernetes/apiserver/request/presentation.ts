@@ -5,6 +5,8 @@
 import { selectableFields } from '../../kinds/index.js'
 import {
   type ApiObject,
+  deltaOf,
+  excerptOf,
   type Json,
   type ListMeta,
   partialMetadata,
@@ -20,7 +22,7 @@ import type { Resource } from '../resources/catalogue.js'
 import type { Entry, Selectable } from '../storage/watch-cache/entry.js'
 import type { Reply } from './call.js'
 import { entryAs } from './conversion.js'
-import { type EventType, eventLine } from './events.js'
+import { deltaLine, type EventType, eventLine } from './events.js'
 import { Indentation } from './indentation.js'
 import { eachOf, jsonPieces, type Listed, type Piece, type Pieces, protobufPieces, yamlPieces } from './list-pieces.js'
 import { type Accepted, type Form, jsonType, protobufType, yamlType } from './negotiation.js'
@@ -31,6 +33,7 @@ const decoder = new TextDecoder()
 
 /** Who waits for others to convert is told by himself, when it is his time. */
 let late = 0
+const metadataAlone: readonly string[] = []
 
 export class Presentation {
   readonly resource: Resource
@@ -38,6 +41,8 @@ export class Presentation {
   readonly #protobuf: ProtobufForm | undefined
   /** The stored bytes are what the client sees. */
   readonly isRaw: boolean
+  /** Raw ones with the same number write the same bytes for an event. */
+  readonly variant: number
 
   /** `protobuf`: for a watch or a list in that form. */
   constructor(resource: Resource, accepted: Accepted, protobuf?: ProtobufForm) {
@@ -45,30 +50,33 @@ export class Presentation {
     this.accepted = accepted
     this.#protobuf = accepted.form === 'protobuf' ? protobuf : undefined
     this.isRaw = accepted.shape === 'object' && resource.convert === undefined
+    const { form, heads, tied, deltas } = accepted
+    this.variant = (form === 'protobuf' ? 1 : 0) + (heads ? 2 : 0) + (tied ? 4 : 0) + (deltas ? 8 : 0)
   }
 
   /** Those with the same key show the same. */
   get key(): string {
-    const { shape, form, include, metaVersion, heads = false } = this.accepted
+    const { shape, form, include, metaVersion, heads = false, deltas = false } = this.accepted
     const own = this.resource.convert?.webhook === undefined ? '' : ++late
-    return `${this.resource.apiVersion} ${shape} ${form} ${include} ${metaVersion} ${heads} ${own}`
+    return `${this.resource.apiVersion} ${shape} ${form} ${include} ${metaVersion} ${heads} ${deltas} ${own}`
   }
 
   /** What selectors look at: fields are named as the version asked for names them. */
   selectable(entry: Entry): Selectable {
-    if (this.resource.convert === undefined) return entry.selectable
+    if (this.resource.convert === undefined) return entry
     const object = this.#object(entry)
-    return { labels: object.metadata.labels, fields: selectableFields(this.resource.kind, object) }
+    const fields = selectableFields(this.resource.kind, object)
+    return { labels: object.metadata.labels, field: name => fields[name] ?? '' }
   }
 
   /** Of that object only the metadata is shown. */
-  isHeadOf(entry: Entry): boolean {
+  #isHeadOf(entry: Entry): boolean {
     return this.isRaw && this.accepted.heads === true && entry.isPacked
   }
 
   /** One object as JSON. */
   bytes(entry: Entry, nowMs: number): Uint8Array {
-    if (this.isHeadOf(entry)) return entry.head
+    if (this.#isHeadOf(entry)) return entry.head
     return this.isRaw ? entry.bytes : encoder.encode(writeJson(this.value(entry, nowMs)))
   }
 
@@ -76,8 +84,9 @@ export class Presentation {
     return this.accepted.shape === 'object' ? this.#written(entry) : shaped(this.#object(entry), this.accepted, this.#source(), nowMs)
   }
 
-  /** An event of a watch. */
-  event(type: EventType, entry: Entry, nowMs: number): Uint8Array {
+  /** An event of a watch. `known`: the state that the watch has told before. */
+  event(type: EventType, entry: Entry, nowMs: number, known?: Entry): Uint8Array {
+    if (this.isRaw && this.accepted.deltas === true && !entry.isPacked) return this.#informerEvent(type, entry, known)
     const protobuf = this.#protobuf
     return protobuf?.event(type, this.#named, this.#body(protobuf, entry, nowMs)) ?? eventLine(type, this.bytes(entry, nowMs))
   }
@@ -104,6 +113,12 @@ export class Presentation {
   /** An object that is not stored: a dry run's, a Scale. */
   reply(status: number, json: Uint8Array): Reply {
     return formatted(status, json, this.accepted.form)
+  }
+
+  #informerEvent(type: EventType, { members }: Entry, known: Entry | undefined): Uint8Array {
+    const only = this.accepted.heads === true ? metadataAlone : undefined
+    const delta = known === undefined || known.isPacked ? undefined : deltaOf(known.members, members, only)
+    return known === undefined || delta === undefined ? eventLine(type, excerptOf(members, only)) : deltaLine(type, delta, known.revision)
   }
 
   #object(entry: Entry): ApiObject {

@@ -2,7 +2,7 @@
 // once for all of them, and what one turn brought goes to them as one buffer, in one write.
 
 import { refuse, type Sink } from '../../../runtime/actor/index.js'
-import { concatBytes } from '../../../runtime/std/index.js'
+import { addTo, concatBytes } from '../../../runtime/std/index.js'
 import { exactField } from '../../object/index.js'
 import type { AskedWatch } from '../context/context.js'
 import type { EventType } from '../request/events.js'
@@ -10,7 +10,7 @@ import type { Presentation } from '../request/presentation.js'
 import type { Resource } from '../resources/catalogue.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import type { CacheEvent, Cacher } from '../storage/watch-cache/watch-cache.js'
-import { isSelected, type Selection } from './selection.js'
+import { indexedFields, isSelected, type Selection } from './selection.js'
 
 export interface Outlet {
   /** The same bytes to every HTTP stream. */
@@ -91,8 +91,6 @@ export class Audience {
     const { selection, presentation } = this
     const { entry, prev } = event
     if (!entry.key.startsWith(selection.prefix)) return undefined
-    const wholePrefix = selection.labels === undefined && selection.fields === undefined && !selection.tied
-    if (wholePrefix && presentation.isRaw) return written.of(presentation, event.type, entry, nowMs)
     const now = event.type !== 'DELETED' && isSelected(selection, presentation, entry)
     const before = prev !== undefined && isSelected(selection, presentation, prev)
     if (!now && !before) return undefined
@@ -100,7 +98,9 @@ export class Audience {
     const type = now ? (before ? 'MODIFIED' : 'ADDED') : 'DELETED'
     // Who is no longer selected is told as deleted, in the last state that was, at the revision of the change.
     const shown = now || event.type === 'DELETED' ? entry : (prev as Entry).at(event.revision)
-    return presentation.isRaw ? written.of(presentation, type, shown, nowMs) : presentation.event(type, shown, nowMs)
+    if (!presentation.isRaw) return presentation.event(type, shown, nowMs)
+    // Who watches ties is not told of every state.
+    return written.of(presentation, type, shown, nowMs, before && !selection.tied ? prev : undefined)
   }
 }
 
@@ -165,33 +165,40 @@ export class Broadcast {
 
   publish(cacher: Cacher, events: readonly CacheEvent[], outlet: Outlet): void {
     const written = new Written()
-    for (const audience of this.#concerned(cacher, events)) {
+    for (const [audience, its] of this.#concerned(cacher, events)) {
       if (audience.presentation.resource.convert?.webhook !== undefined) {
-        outlet.convert(audience, events)
+        outlet.convert(audience, its)
         continue
       }
-      const seen = audience.written(events, outlet.nowMs, written)
+      const seen = audience.written(its, outlet.nowMs, written)
       if (seen === undefined) continue
       outlet.count(audience.presentation.resource, seen.count * audience.size)
       deliver(audience, seen.bytes, outlet)
     }
   }
 
-  #concerned(cacher: Cacher, events: readonly CacheEvent[]): Iterable<Audience> {
+  /** Each audience with the events that may be about what it selects. */
+  #concerned(cacher: Cacher, events: readonly CacheEvent[]): Iterable<readonly [Audience, readonly CacheEvent[]]> {
     const indexed = this.#indexed.get(cacher)
     if (indexed === undefined) return []
-    const found = new Set(indexed.get(unindexed))
-    if (indexed.size === (found.size > 0 ? 1 : 0)) return found
-    const { kind } = cacher.format
-    for (const { entry, prev } of events) {
-      for (const audience of indexed.get(`metadata.name=${entry.name}`) ?? none) found.add(audience)
-      for (const name of indexedFields) {
-        if (!kind.selectableFields.includes(name)) continue // Then nobody needs to look into the object.
-        for (const state of prev === undefined ? [entry] : [entry, prev])
-          for (const audience of indexed.get(`${name}=${state.selectable.fields[name]}`) ?? none) found.add(audience)
+    const ofAll = [...(indexed.get(unindexed) ?? none)].map(audience => [audience, events] as const)
+    if (indexed.size === (ofAll.length > 0 ? 1 : 0)) return ofAll
+    const found = new Map<Audience, CacheEvent[]>()
+    const add = (key: string, event: CacheEvent): void => {
+      for (const audience of indexed.get(key) ?? none) addTo(found, audience, event)
+    }
+    const fields = indexedFields.filter(name => cacher.format.kind.selectableFields.includes(name))
+    for (const event of events) {
+      const { type, entry, prev } = event
+      add(`metadata.name=${entry.name}`, event)
+      for (const name of fields) {
+        const value = type === 'DELETED' ? undefined : entry.field(name)
+        const old = prev?.field(name)
+        if (value !== undefined) add(`${name}=${value}`, event)
+        if (old !== undefined && old !== value) add(`${name}=${old}`, event)
       }
     }
-    return found
+    return [...ofAll, ...found]
   }
 
   #index(cacher: Cacher, key: string): Set<Audience> {
@@ -203,8 +210,6 @@ export class Broadcast {
   }
 }
 
-// As upstream's triggers: kubelets watch the pods of their node, and single objects by name, which their key tells.
-const indexedFields = ['spec.nodeName']
 const none: readonly never[] = []
 
 const unindexed = ''
@@ -228,15 +233,14 @@ export function deliver(audience: Pick<Audience, 'ids' | 'sinks'>, bytes: Uint8A
 
 /** Events already written down, for the audiences that follow. */
 class Written {
-  readonly json = new Map<Entry, WrittenEvent>()
-  readonly protobuf = new Map<Entry, WrittenEvent>()
-  readonly heads = new Map<Entry, WrittenEvent>()
+  readonly #byVariant: (Map<Entry, WrittenEvent> | undefined)[] = []
 
-  of(presentation: Presentation, type: EventType, entry: Entry, nowMs: number): Uint8Array {
-    const events = presentation.accepted.form === 'protobuf' ? this.protobuf : presentation.isHeadOf(entry) ? this.heads : this.json
+  of(presentation: Presentation, type: EventType, entry: Entry, nowMs: number, before: Entry | undefined): Uint8Array {
+    const events = this.#byVariant[presentation.variant] ?? new Map<Entry, WrittenEvent>()
+    this.#byVariant[presentation.variant] = events
     const known = events.get(entry)
     if (known?.type === type) return known.bytes
-    const bytes = presentation.event(type, entry, nowMs)
+    const bytes = presentation.event(type, entry, nowMs, before)
     events.set(entry, { type, bytes })
     return bytes
   }

@@ -132,15 +132,18 @@ function fromCache(reading: Reading, start: string, revision: number): Page {
     entries.push(entry)
     return undefined
   })
-  return pageOf(reading, entries, revision, next === undefined ? undefined : { next, remaining: call.cacher.count(selection.prefix, next) })
+  if (next === undefined) return pageOf(reading, entries, revision, undefined)
+  return pageOf(reading, entries, revision, { next, remaining: isCounted(selection) ? call.cacher.count(selection.prefix, next) : 0 })
 }
+
+/** With a selector nobody knows how many of the rest are selected. */
+const isCounted = ({ labels, fields }: Selection): boolean => labels === undefined && fields === undefined
 
 function pageOf({ selection }: Reading, entries: readonly Entry[], revision: number, rest: Rest | undefined): Page {
   const metadata: ListMeta = { resourceVersion: String(revision) }
   if (rest !== undefined) {
     metadata.continue = continueToken({ revision, start: rest.next }, selection.prefix)
-    // With a selector nobody knows how many of the rest are selected.
-    if (selection.labels === undefined && selection.fields === undefined) metadata.remainingItemCount = rest.remaining
+    if (isCounted(selection)) metadata.remainingItemCount = rest.remaining
   }
   return { entries, metadata }
 }

@@ -14,6 +14,7 @@ import {
 import type { Call } from '../request/call.js'
 import type { Presentation } from '../request/presentation.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
+import type { Indexed } from '../storage/watch-cache/key-index.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 
 export interface Selection {
@@ -61,8 +62,24 @@ export function isSelected({ labels, fields }: Selection, presentation: Presenta
   if (labels === undefined && fields === undefined) return true
   const selectable = presentation.selectable(entry)
   if (labels !== undefined && !matchesLabels(labels, selectable.labels)) return false
-  return fields === undefined || matchesFields(fields, selectable.fields)
+  return fields === undefined || matchesFields(fields, selectable)
 }
+
+/** As upstream's: kubelets list and watch the pods of their node. */
+export const indexedFields: readonly string[] = ['spec.nodeName']
+
+/** A value of a field or label that all selected objects have, and by which an index finds them. */
+function equalityOf({ prefix, labels, fields }: Selection, { resource }: Presentation): { by: Indexed; value: string } | undefined {
+  if (resource.convert !== undefined) return undefined // Indexes know objects as they are stored.
+  for (const name of indexedFields) {
+    const value = fields && exactField(fields, name)
+    if (value !== undefined) return { by: { prefix, of: 'field', name }, value }
+  }
+  const label = labels?.requirements.find(({ operator, values }) => equalities.includes(operator) && values.length === 1)
+  return label && { by: { prefix, of: 'label', name: label.key }, value: label.values[0] as string }
+}
+
+const equalities: readonly string[] = ['=', '==', 'in']
 
 /** What of objects nobody has asked about is read at once: about 10 ms. */
 const readBytesMax = 512 << 10
@@ -72,14 +89,20 @@ export function* readSelectables(cacher: Cacher, selection: Selection, presentat
   const { labels, fields, prefix } = selection
   if (labels === undefined && fields === undefined) return
   if (presentation.resource.convert !== undefined || (fields && exactField(fields, 'metadata.name')) !== undefined) return
-  for (let from = prefix, bytes = readBytesMax; bytes >= readBytesMax; ) {
-    bytes = 0
-    cacher.visit(prefix, from, entry => {
-      bytes += entry.read()
+  const equality = equalityOf(selection, presentation)
+  const { format } = cacher
+  for (let from = prefix; ; yield* sleep('real', 0)) {
+    const until = format.readBytes + readBytesMax
+    const read = (entry: Entry): boolean => {
+      if (equality?.by.of === 'field') entry.field(equality.by.name)
+      isSelected(selection, presentation, entry)
       from = entry.key
-      return bytes < readBytesMax
-    })
-    if (bytes >= readBytesMax) yield* sleep('real', 0)
+      return format.readBytes < until
+    }
+    // What an index has to catch up with is bounded by the history, and only fields that it does not go by can take a parse.
+    if (equality === undefined || !cacher.hasIndex(equality.by)) cacher.visit(prefix, from, read)
+    else if (fields !== undefined) cacher.visitWith(equality.by, equality.value, from, read)
+    if (format.readBytes < until) return
   }
 }
 
@@ -97,8 +120,11 @@ export function visitSelected(
     if (entry !== undefined && entry.key >= from && isListed(selection, presentation, entry)) visit(entry)
     return
   }
-  cacher.visit(selection.prefix, from, entry => {
+  const visitListed = (entry: Entry): false | undefined => {
     if (name !== undefined && entry.name !== name) return undefined // Its key tells: nobody has to read it.
     return isListed(selection, presentation, entry) && visit(entry) === false ? false : undefined
-  })
+  }
+  const equality = name === undefined ? equalityOf(selection, presentation) : undefined
+  if (equality === undefined) cacher.visit(selection.prefix, from, visitListed)
+  else cacher.visitWith(equality.by, equality.value, from, visitListed)
 }

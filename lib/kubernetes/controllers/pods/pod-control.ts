@@ -68,7 +68,7 @@ export class PodControl {
 
   *#createOne(owner: ApiObject, pod: NewPod): Flow<ApiError | undefined> {
     const { ctx, client } = this.#scope
-    const result = yield* client.create(resources.pods, pod)
+    const result = yield* client.create(resources.pods, pod, { members: [] })
     if (result.ok) {
       this.#recorder.event(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${result.value.metadata.name}`)
       return undefined

@@ -187,7 +187,7 @@ export class NodeAgent {
     const at = { namespace: leaseNamespace, name }
     // As upstream, no longer than a period: another apiserver may answer the next one.
     const timeoutMs = Math.min(leaseTimeoutMs, this.#options.leaseRenewMs)
-    const renewed = yield* this.#client.patch(resources.leases, at, { spec }, { timeoutMs })
+    const renewed = yield* this.#client.patch(resources.leases, at, { spec }, { timeoutMs, members: [] })
     if (renewed.ok || !isNotFound(renewed)) return renewed.ok
     const lease = nodeLease(name, this.#node?.metadata.uid ?? '', this.#ctx.clusterMs)
     const created = yield* this.#client.create(resources.leases, lease, { timeoutMs })

@@ -78,11 +78,12 @@ export class StatusWriter {
       const { namespace, name } = this.#pod.metadata
       const result = yield* this.#host.client.patch(resources.pods, { namespace, name }, patch, {
         type: 'strategic',
-        subresource: 'status'
+        subresource: 'status',
+        members: ['status']
       })
       this.writes++
       if (result.ok) {
-        this.saw(result.value)
+        this.#wrote(result.value)
         continue
       }
       const { reason, code, message } = result.error
@@ -94,6 +95,13 @@ export class StatusWriter {
       }
       yield* sleep('real', retryMs)
     }
+  }
+
+  /** The rest of the pod comes by its watch, unless it has come already. */
+  #wrote({ metadata: { resourceVersion = '0' }, status = {} }: Pod): void {
+    const { metadata } = this.#pod
+    if (Number(resourceVersion) <= Number(metadata.resourceVersion ?? 0)) return
+    this.#pod = { ...this.#pod, metadata: { ...metadata, resourceVersion }, status }
   }
 
   #patch(): object | undefined {

@@ -126,6 +126,36 @@ t.test('a component may watch only what ties objects to others', async t => {
   t.strictSame(later.types, ['ADDED early', 'ADDED held', 'ADDED large-owned'])
 })
 
+t.test('informers are told what has changed, and all of an object that is new to them', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  const { body } = await cluster.post(configMaps, configMap('a', { color: 'red' }, { same: '1' }))
+  const path = `${configMaps}?watch=1&resourceVersion=${body.metadata.resourceVersion}`
+  const open = () => [
+    cluster.watch(path, { deltas: true }),
+    cluster.watch(path, { deltas: true, heads: true }),
+    cluster.watch(`${path}&labelSelector=color%3Dblue`, { deltas: true })
+  ]
+  const live = open()
+  await cluster.settle()
+  for (const patch of [{ data: { more: '2' } }, { metadata: { labels: { color: 'blue' } } }, { data: { same: null } }])
+    await cluster.patch(`${configMaps}/a`, 'merge-patch+json', patch)
+  await cluster.remove(`${configMaps}/a`)
+  const told = ({ events }: Watching) => events.map(event => [event.type, 'since' in event, event.object.data])
+  for (const [all, heads, blue] of [live, open()] as [Watching, Watching, Watching][]) {
+    await Promise.all([settled(cluster, all, 4), settled(cluster, heads, 4), settled(cluster, blue, 3)])
+    const end = [
+      ['MODIFIED', false, { more: '2' }],
+      ['DELETED', true, undefined]
+    ]
+    t.strictSame(told(all), [['MODIFIED', true, { more: '2' }], ['MODIFIED', true, undefined], ...end])
+    t.strictSame(told(blue), [['ADDED', false, { more: '2', same: '1' }], ...end])
+    t.hasStrict(all.events[0], { since: body.metadata.resourceVersion })
+    t.ok(heads.events.every(event => 'since' in event && event.object.data === undefined))
+    t.notMatch(JSON.stringify([all.events, blue.events]), 'managedFields')
+  }
+})
+
 t.test('what is selected comes and goes', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())

@@ -60,7 +60,7 @@ const none: readonly never[] = []
 
 function check(admission: Admission, entry: Entry): void {
   // The phase is set together with the time of the deletion, and is at hand.
-  if (entry.selectable.fields['status.phase'] === 'Terminating') throw terminating(admission)
+  if (entry.field('status.phase') === 'Terminating') throw terminating(admission)
 }
 
 function terminating(admission: Admission): StatusError {

@@ -37,7 +37,7 @@ export const podSecurity: Plugin = {
 
 function* checkPod(reader: CacheReader, call: Call, object: ApiObject, isPod: boolean): Flow<void> {
   const namespace = yield* findEntry(reader, namespaceKind, call.target.namespace)
-  const policy = policyOf(namespace?.selectable.labels)
+  const policy = policyOf(namespace?.labels)
   const pod = policy === undefined ? undefined : podOf(object)
   const { audited } = call
   if (isPod)

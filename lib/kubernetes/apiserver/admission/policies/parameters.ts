@@ -50,7 +50,7 @@ function* find(egress: Egress, resource: Resource, { name = '', selector }: Para
     return entry === undefined ? [] : yield* shown(egress, resource, [entry])
   }
   const wanted = selectorOf(selector)
-  const selected = entriesOf(egress, resource.stored, namespace).filter(entry => matchesLabels(wanted, entry.selectable.labels))
+  const selected = entriesOf(egress, resource.stored, namespace).filter(entry => matchesLabels(wanted, entry.labels))
   return yield* shown(egress, resource, selected)
 }
 

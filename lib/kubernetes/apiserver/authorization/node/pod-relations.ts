@@ -69,7 +69,7 @@ export class PodRelations {
   }
 
   #place(entry: Entry): void {
-    const node = entry.selectable.fields['spec.nodeName'] ?? ''
+    const node = entry.field('spec.nodeName')
     const { key } = entry
     if (this.#placed.has(key) && this.#placed.get(key) !== node) this.#remove(key)
     if (node === '') return

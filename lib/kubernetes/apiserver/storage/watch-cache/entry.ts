@@ -9,20 +9,36 @@
 import { concatBytes, isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHead } from '../../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, selectableFields } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
-import { readJson, withoutNulls, writeJson } from '../../../object/index.js'
+import { Members, readJson, withoutNulls, writeJson } from '../../../object/index.js'
 import { encoded } from './encoding.js'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
+type Labels = Readonly<Record<string, string>>
+
+/** What selectors look at. */
 export interface Selectable {
-  readonly labels: Readonly<Record<string, string>> | undefined
-  readonly fields: Readonly<Record<string, string>>
+  readonly labels: Labels | undefined
+  /** '' if it has none. */
+  field(name: string): string
 }
+
+/** Fields that every kind which offers them takes as they stand in the object: they are read without the rest. */
+const plainFields = new Map(['metadata.name', 'metadata.namespace', 'spec.nodeName', 'status.phase'].map(name => [name, name.split('.')]))
+const ties = ['ownerReferences', 'finalizers', 'deletionTimestamp']
+/** Of one kind, so many different sets of labels are remembered by their text. */
+const labelSetsMax = 256
+const labelsLengthMax = 1024
+/** A scan takes so much less than a parse. */
+const scannedShare = 1 / 4
 
 /** Turns stored bytes of one kind into entries, and objects into bytes to store. */
 export class EntryFormat {
   readonly kind: Kind
+  /** What its entries have read of themselves so far, as bytes parsed: who asks many can tell when to pause. */
+  readBytes = 0
+  readonly #labels = new Map<string, Labels | undefined>()
   readonly #headText: string
   readonly #head: Uint8Array
 
@@ -51,6 +67,15 @@ export class EntryFormat {
     return own === undefined
       ? undefined
       : new Entry(this, key, spliced(own, head.length, head.length, revision), revision, normal?.writtenAs)
+  }
+
+  /** Objects of one template have the same labels, and share them. */
+  labelsOf(text: string): Labels | undefined {
+    if (this.#labels.has(text)) return this.#labels.get(text)
+    const labels = (withoutNulls(JSON.parse(text), text) as Labels | null) ?? undefined
+    if (this.#labels.size >= labelSetsMax) this.#labels.clear()
+    if (text.length <= labelsLengthMax) this.#labels.set(text, labels)
+    return labels
   }
 
   /** As it is in the store; a large one may be packed. */
@@ -92,7 +117,7 @@ export class EntryFormat {
   }
 }
 
-export class Entry {
+export class Entry implements Selectable {
   readonly key: string
   readonly revision: number
   /** Its version in the store, if that is another than its kind is stored in now. */
@@ -103,7 +128,10 @@ export class Entry {
   #kept: Uint8Array
   #isPacked: boolean
   readonly #format: EntryFormat
-  #selectable: Selectable | undefined
+  // What was read of it is kept, since every list and watch asks again.
+  #members: Members | undefined
+  #labels: Labels | undefined | 'unread' = 'unread'
+  #fields: Record<string, string> | undefined
   #isTied: boolean | undefined
 
   constructor(format: EntryFormat, key: string, bytes: Uint8Array, revision: number, writtenAs?: string, was?: Entry) {
@@ -145,6 +173,7 @@ export class Entry {
     if (!isPacked(stored)) return this
     this.#kept = stored
     this.#isPacked = true
+    this.#members = undefined
     return this
   }
 
@@ -165,37 +194,58 @@ export class Entry {
     return this.#format.kind.schema === undefined ? withoutNulls(object, text) : object // In a custom object a null is a value.
   }
 
-  /** What selectors look at; kept, since every list and watch asks again. */
-  get selectable(): Selectable {
-    if (this.#selectable === undefined) {
-      const object = this.object()
-      this.#selectable = { labels: object.metadata.labels, fields: selectableFields(this.#format.kind, object) }
+  /** Where its members stand in `bytes`; of a packed one in `head`. */
+  get members(): Members {
+    if (this.#members !== undefined) return this.#members
+    const members = new Members(this.#isPacked ? this.head : this.#kept)
+    this.#format.readBytes += this.#isPacked ? headBytesMin + members.bytes.length : members.bytes.length * scannedShare
+    if (!this.#isPacked) this.#members = members
+    return members
+  }
+
+  get labels(): Labels | undefined {
+    if (this.#labels === 'unread') this.#labels = this.#format.labelsOf(this.#textAt('metadata', 'labels'))
+    return this.#labels
+  }
+
+  field(name: string): string {
+    this.#fields ??= {}
+    const fields = this.#fields
+    if (Object.hasOwn(fields, name)) return fields[name] as string
+    const [outer, inner] = plainFields.get(name) ?? []
+    const isPlain = outer !== undefined && inner !== undefined && (outer === 'metadata' || !this.#isPacked)
+    const value: unknown = isPlain ? (JSON.parse(this.#textAt(outer, inner)) ?? '') : undefined
+    if (typeof value === 'string') fields[name] = value
+    else {
+      this.#format.readBytes += unpackedBytes(this.#kept)
+      Object.assign(fields, { [name]: '' }, selectableFields(this.#format.kind, this.object()))
     }
-    return this.#selectable
+    return fields[name] as string
   }
 
   /** Whether it names an owner, has a finalizer, or is being deleted. */
   get isTied(): boolean {
-    this.#isTied ??= tiesOf(this.#beginning) !== ''
+    if (this.#isTied === undefined) {
+      const { members } = this
+      const metadata = members.find('metadata')
+      this.#isTied = ties.some(name => members.findIn(metadata, name) >= 0)
+    }
     return this.#isTied
   }
 
   /** Whether its owners, finalizers or time of deletion are others than those of an earlier state; without one, whether it has any. */
   isTiedUnlike(earlier: Entry | undefined): boolean {
     if (!this.isTied || earlier?.isTied !== true) return this.isTied || earlier?.isTied === true
-    return tiesOf(this.#beginning) !== tiesOf(earlier.#beginning)
+    const now = this.members
+    const before = earlier.members
+    const metadata = now.find('metadata')
+    const oldMetadata = before.find('metadata')
+    return ties.some(name => !now.isSame(now.findIn(metadata, name), before, before.findIn(oldMetadata, name)))
   }
 
-  /** With its metadata, at least. */
-  get #beginning(): Uint8Array {
-    return this.#isPacked ? headOf(this.#kept) : this.#kept
-  }
-
-  /** Makes `selectable` ready. How many bytes were read for it. */
-  read(): number {
-    if (this.#selectable !== undefined) return 0
-    void this.selectable
-    return unpackedBytes(this.#kept)
+  #textAt(outer: string, inner: string): string {
+    const { members } = this
+    return members.text(members.findIn(members.find(outer), inner))
   }
 
   /** The same object with another resource version: what a DELETED event shows. */
@@ -207,14 +257,15 @@ export class Entry {
 
 /** What of a packed object is unpacked first. */
 const headBytesMin = 16 << 10
-const [quoteMark, backslash, opening, closing, openingList, closingList, colon, comma] = [0x22, 0x5c, 0x7b, 0x7d, 0x5b, 0x5d, 0x3a, 0x2c]
+const closing = 0x7d
 
 /** `{"kind":…,"apiVersion":…,"metadata":{…}}` */
 function headOf(stored: Uint8Array): Uint8Array {
   for (let bytesMax = headBytesMin; ; bytesMax *= 4) {
     const beginning = unpackedHead(stored, bytesMax)
-    const end = endOfMetadata(beginning)
-    if (end > 0) {
+    const members = new Members(beginning)
+    const end = members.to(members.find('metadata'))
+    if (end < beginning.length) {
       const head = new Uint8Array(end + 1)
       head.set(beginning.subarray(0, end))
       head[end] = closing
@@ -222,53 +273,6 @@ function headOf(stored: Uint8Array): Uint8Array {
     }
     if (beginning.length < bytesMax) throw new Error('a stored object has no metadata')
   }
-}
-
-/** Metadata is the first that an object has in braces. 0: it does not end here. */
-function endOfMetadata(bytes: Uint8Array): number {
-  let depth = 0
-  for (let at = 0; at < bytes.length; at++) {
-    const byte = bytes[at]
-    if (byte === quoteMark) at = endOfText(bytes, at)
-    else if (byte === opening) depth++
-    else if (byte === closing && --depth === 1) return at + 1
-  }
-  return 0
-}
-
-const ties = ['ownerReferences', 'finalizers', 'deletionTimestamp'].map(name => encoder.encode(`"${name}"`))
-
-/** These members of its metadata as they are written; '' without any. To read the object would take ten times as long. */
-function tiesOf(bytes: Uint8Array): string {
-  let text = ''
-  let depth = 0
-  let from = 0 // Of the member that ends next, if it is one of them.
-  for (let at = 0; at < bytes.length; at++) {
-    const byte = bytes[at]
-    if (byte === quoteMark) {
-      const end = endOfText(bytes, at)
-      if (depth === 2 && bytes[end + 1] === colon) for (const word of ties) if (hasAt(bytes, at, word)) from = at
-      at = end
-    } else if (byte === opening || byte === openingList) depth++
-    else if (byte === closing || byte === closingList) depth--
-    if (from > 0 && ((byte === comma && depth === 2) || depth === 1)) {
-      text += decoder.decode(bytes.subarray(from, at))
-      from = 0
-    }
-    if (depth === 1 && byte === closing) return text
-  }
-  return text
-}
-
-function hasAt(bytes: Uint8Array, at: number, word: Uint8Array): boolean {
-  for (let index = 1; index < word.length; index++) if (bytes[at + index] !== word[index]) return false
-  return true
-}
-
-function endOfText(bytes: Uint8Array, start: number): number {
-  let at = start + 1
-  while (at < bytes.length && bytes[at] !== quoteMark) at += bytes[at] === backslash ? 2 : 1
-  return at
 }
 
 const revisionText = (revision: number): string => `"resourceVersion":"${revision}",`

@@ -11,6 +11,7 @@ import type { StoreEvent, StoreKeyValue, StoreWatchBatch } from '../../../../sto
 import type { Kind } from '../../../kinds/index.js'
 import { type Catalogue, prefixOf, type Resource, registryRoot } from '../../resources/catalogue.js'
 import { type Entry, EntryFormat } from './entry.js'
+import { type Indexed, KeyIndex } from './key-index.js'
 
 const BTree = sortedBtree.default
 type Tree = InstanceType<typeof BTree<string, Entry>>
@@ -18,6 +19,8 @@ type Tree = InstanceType<typeof BTree<string, Entry>>
 export const historyEventsMax = 1024
 /** A definition of a custom kind may have a megabyte, and be patched again and again. */
 export const historyBytesMax = 64 * 1024 * 1024
+/** Of one cacher. The one that was not used for longest makes room. */
+const indexesMax = 16
 const rangesPrefix = `${registryRoot}ranges/`
 
 export interface CacheEvent {
@@ -45,6 +48,8 @@ export class Cacher {
   #history: (CacheEvent | undefined)[] = []
   #first = 0
   #historyBytes = 0
+  /** The one used last comes last. */
+  #indexes: KeyIndex[] = []
 
   constructor(kind: Kind, format = new EntryFormat(kind)) {
     this.prefix = prefixOf(kind)
@@ -69,6 +74,27 @@ export class Cacher {
     this.#entries.forRange(from > prefix ? from : prefix, prefixEnd(prefix), false, (_key, entry) =>
       visit(entry) === false ? { break: true } : undefined
     )
+  }
+
+  /** As `visit`, but only those that have that value of a label or field. The first call for a label or field looks at all under the prefix. */
+  visitWith(by: Indexed, value: string, from: string, visit: (entry: Entry) => boolean | undefined): void {
+    const known = this.#indexBy(by)
+    const index = known ?? new KeyIndex(by)
+    if (known === undefined) this.visit(by.prefix, '', entry => void index.add(entry))
+    else for (const event of this.eventsSince(known.revision) ?? []) index.apply(event)
+    index.revision = this.lastRevision
+    this.#indexes = [...this.#indexes.filter(other => other !== index && other.revision >= this.since), index].slice(-indexesMax)
+    for (const key of index.keys(value, from)) if (visit(this.#entries.get(key) as Entry) === false) return
+  }
+
+  /** Whether `visitWith` need not look at all. */
+  hasIndex(by: Indexed): boolean {
+    return this.#indexBy(by) !== undefined
+  }
+
+  /** Writes do nothing for an index: it catches up from the history when it is used, as long as that reaches back far enough. */
+  #indexBy(by: Indexed): KeyIndex | undefined {
+    return this.#indexes.find(index => index.isBy(by) && index.revision >= this.since)
   }
 
   count(prefix: string, from: string): number {
@@ -102,6 +128,7 @@ export class Cacher {
   }
 
   load(kvs: Iterable<StoredObject>): void {
+    this.#indexes.length = 0
     for (const { key, value, modRevision } of kvs) {
       const entry = this.format.decode(key, value, modRevision)
       if (entry !== undefined) this.#put(key, entry.settle())
@@ -115,6 +142,7 @@ export class Cacher {
     this.#history = []
     this.#first = 0
     this.#historyBytes = 0
+    this.#indexes = []
     this.since = revision
     this.lastRevision = revision
   }

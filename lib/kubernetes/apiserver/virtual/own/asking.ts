@@ -100,5 +100,5 @@ export function selectorOf({ query, target }: OwnCall): (object: OwnObject) => b
   return ({ metadata: { name = '', labels: its }, status }) =>
     (target.name === '' || target.name === name) &&
     matchesLabels(labels.selector, its) &&
-    matchesFields(fields.selector, { 'metadata.name': name, 'status.state': String(status?.state) })
+    matchesFields(fields.selector, { field: field => ({ 'metadata.name': name, 'status.state': String(status?.state) })[field] })
 }

@@ -1,0 +1,68 @@
+// Members, excerpts and deltas, against parsing the whole.
+
+import fc from 'fast-check'
+import t from 'tap'
+import { deltaOf, excerptOf, Members, withDelta, withoutNulls } from '../../../lib/kubernetes/object/index.js'
+
+const name = fc.constantFrom('a', 'ab', 'name', 'data', 'managedFields', '__proto__', 'constructor', '7', 'é"},\\')
+const struct = (value: fc.Arbitrary<unknown>) => fc.array(fc.tuple(name, value), { maxLength: 4 }).map(Object.fromEntries)
+const plain = fc.constantFrom<unknown>(null, 0, true, '', 'n', '"}],{\\', 'é'.repeat(40), [], [{ a: null }, 'b'], { a: { b: [1] } })
+const member = fc.oneof(plain, struct(plain))
+const object = fc.tuple(struct(plain), struct(member)).map(([metadata, rest]) => ({ kind: 'A', metadata, ...rest }))
+/** An object, and the same after a write. */
+const states = fc.tuple(object, object, fc.boolean()).map(([before, change, isMerged]) => {
+  const merged = Object.entries(change).map(([key, value]) => {
+    const old = Object.hasOwn(before, key) ? before[key] : undefined
+    return [key, [old, value].every(part => typeof part === 'object' && !Array.isArray(part)) ? { ...old, ...(value as object) } : value]
+  })
+  return [before, isMerged ? { ...before, ...Object.fromEntries(merged) } : change]
+})
+
+const membersOf = (value: unknown, indent = 0): Members => new Members(Buffer.from(JSON.stringify(value, undefined, indent)))
+const parsed = (text: string) => withoutNulls(JSON.parse(text), '":null')
+const read = (bytes: Uint8Array) => parsed(Buffer.from(bytes).toString())
+function light({ metadata: { managedFields: _, ...metadata }, kind, ...rest }: any, isHead = false) {
+  return parsed(JSON.stringify({ kind, metadata, ...(isHead ? {} : rest) }))
+}
+
+t.test('members are found where they are, and an excerpt has all but managedFields', async t => {
+  const holds = (value: any, indent: number, isHead: boolean): void => {
+    const members = membersOf(value, indent)
+    for (const outer of ['a', 'ab', 'metadata', 'none']) {
+      const part = value[outer] ?? null
+      if (JSON.stringify(JSON.parse(members.text(members.find(outer)))) !== JSON.stringify(part)) throw new Error(outer)
+      const inner = JSON.parse(members.text(members.findIn(members.find(outer), 'a')))
+      if (JSON.stringify(inner) !== JSON.stringify(part?.a ?? null)) throw new Error(`${outer}.a`)
+    }
+    const excerpt = read(excerptOf(members, isHead ? [] : undefined))
+    if (JSON.stringify(excerpt) !== JSON.stringify(light(value, isHead))) throw new Error('excerpt')
+  }
+  t.doesNotThrow(() => fc.assert(fc.property(object, fc.constantFrom(0, 1), fc.boolean(), holds), { seed: 1, numRuns: 1000 }))
+})
+
+t.test('a delta leads to the later state, with its keys in order', async t => {
+  let deltas = 0
+  const holds = ([before, after]: any[], indent: number, isHead: boolean): boolean => {
+    const delta = deltaOf(membersOf(before), membersOf(after, indent), isHead ? [] : undefined)
+    if (delta === undefined) return true
+    deltas++
+    return JSON.stringify(withDelta(light(before, isHead), read(delta))) === JSON.stringify(light(after, isHead))
+  }
+  fc.assert(fc.property(states, fc.constantFrom(0, 0, 1), fc.boolean(), holds), { seed: 1, numRuns: 3000 })
+  t.ok(deltas > 500, `${deltas} of them had one`)
+})
+
+t.test('a delta says what it is about, and no more than what has changed', async t => {
+  const metadata = { resourceVersion: '1', managedFields: [1], name: 'a', namespace: 'b', uid: 'c' }
+  const before = { kind: 'Pod', metadata, spec: { containers: [{}] }, status: { phase: 'Pending' } }
+  const { managedFields: _, ...rest } = metadata
+  const after = { ...before, metadata: { ...rest, resourceVersion: '2', managedFields: [2] }, spec: { ...before.spec, nodeName: 'n' } }
+  const delta = read(deltaOf(membersOf(before), membersOf(after)) as Uint8Array)
+  t.strictSame(delta, { kind: 'Pod', metadata: { resourceVersion: '2', name: 'a', namespace: 'b' }, spec: { nodeName: 'n' } })
+  const old = light(before)
+  const next = withDelta(old, delta)
+  t.ok(next.status === old.status && next.spec.containers === old.spec.containers, 'the rest is shared')
+  t.ok(Object.isFrozen(next) && Object.isFrozen(next.spec))
+  const large = { ...after, status: { phase: 'x'.repeat(50_000) } }
+  t.strictSame(read(deltaOf(membersOf(after), membersOf(large)) as Uint8Array).status, large.status)
+})
