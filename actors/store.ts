@@ -122,7 +122,7 @@ const raftTicks = {
   retryTicks: 2,
   hintJitterTicksMax: 1,
   snapshotTicksMax: 200,
-  tailBytesMax: 8 << 20 // Beside what was applied since a snapshot (lib/store/member/snapshotting.ts).
+  tailBytesMax: 8 << 20
 }
 /** A dead leader is replaced sooner than ticks would have it; by chance, so that two followers seldom ask at once. */
 const hintJitterMsMax = 40
@@ -252,7 +252,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer
     if (process(ctx, replica)) ctx.timer('again', 'real', 0)
     showIndexes(ctx, replica)
     if (isRoomDue(replica)) ctx.run(makeRoom(ctx, replica))
-    if (snapshotDue(replica, snapshots)) ctx.run(takeSnapshot(ctx, replica))
+    if (snapshotDue(replica, snapshots) || (replica.raft.needsSnapshot && !replica.snapshotting)) ctx.run(takeSnapshot(ctx, replica))
     place(ctx, replica, state.placing, state.placer)
     sleepOn(ctx, state, replica)
     if (!isRemoved(ctx.self, replica) || state.isLeaving) return

@@ -4,6 +4,7 @@
 // them small ones; what finds no room waits, and holds no bytes of its own meanwhile: a request, or references into the keyspace.
 // etcd has no such bound. It has a process and all of its memory for itself; here the thread of a member would end.
 
+import { valueBytesOf } from '../mvcc/index.js'
 import type { StoreKeyValue } from '../storage/index.js'
 import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from './messages.js'
 
@@ -138,4 +139,4 @@ export function bytesOf({ kvs, prevKvs, prevKv, responses }: KvAnswer): number {
 }
 
 const aroundBytes = 30 // Revisions, version, tags and lengths.
-const bytesOfPair = ({ key, value }: StoreKeyValue): number => key.length + value.length + aroundBytes
+const bytesOfPair = (kv: StoreKeyValue): number => kv.key.length + valueBytesOf(kv) + aroundBytes

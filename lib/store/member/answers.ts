@@ -3,7 +3,7 @@
 import { type Refusal, refuse } from '../../runtime/actor/index.js'
 import { isPacked, packed, unpacked, unpackedBytes } from '../../runtime/std/index.js'
 import type { CommandResult, Compare, Failure, FailureCode, KeyValue, Mvcc, Op, OpResult, Txn } from '../mvcc/index.js'
-import { misfitOfOps, txnOpsMaxDefault } from '../mvcc/index.js'
+import { hasPackedValue, misfitOfOps, txnOpsMaxDefault } from '../mvcc/index.js'
 import type {
   StoreAlarm,
   StoreAuthAnswer,
@@ -62,10 +62,9 @@ export function rangeAnswer(mvcc: Mvcc, query: StoreRange): StoreRangeAnswer | R
 }
 
 /** With values as they were before they were packed; the same if none was. */
-export const asTheyWere = (kvs: readonly KeyValue[]): readonly KeyValue[] =>
-  kvs.some(({ value }) => isPacked(value)) ? kvs.map(asItWas) : kvs
+export const asTheyWere = (kvs: readonly KeyValue[]): readonly KeyValue[] => (kvs.some(hasPackedValue) ? kvs.map(asItWas) : kvs)
 
-export const asItWas = (kv: KeyValue): KeyValue => (isPacked(kv.value) ? { ...kv, value: unpacked(kv.value) } : kv)
+export const asItWas = (kv: KeyValue): KeyValue => (hasPackedValue(kv) ? { ...kv, value: unpacked(kv.value) } : kv)
 
 /** What each command of a client is answered with. */
 export type CommandAnswer =

@@ -6,7 +6,7 @@ import { ownAlarms } from './alarming.js'
 import { noteAuth } from './auth-answers.js'
 import { demoteLeasing, noteLease, promoteLeasing } from './leasing.js'
 import { changeApplied, promoteReturning, settleChanges, watchPeers } from './membership.js'
-import { holdNews, takeNews } from './news.js'
+import { addNewsForReader, holdNews, takeNews } from './news.js'
 import { raftNow } from './pace.js'
 import type { StoreMemberProtocol } from './protocol.js'
 import { answerReads, confirmReads, readsConfirmed, readsLost } from './reading.js'
@@ -42,7 +42,9 @@ export function process(ctx: MemberContext, replica: Replica): boolean {
   demoteLeasing(replica)
   settleChanges(ctx, replica)
   show(ctx, replica)
-  return pushEvents(ctx, replica) || (replica.commands.count > 0 && !replica.room.isAsking) // What answers of reads proposed.
+  const isBehind = pushEvents(ctx, replica)
+  const isShrinking = replica.mvcc.keyspace.shrink()
+  return isBehind || isShrinking || (replica.commands.count > 0 && !replica.room.isAsking) // What answers of reads proposed.
 }
 
 /** All commands of this batch are one entry. They wait if there is no room for it yet. */
@@ -56,6 +58,7 @@ function propose(ctx: MemberContext, replica: Replica): void {
   const proposed = fits ? raft.propose(bytes) : undefined
   if (proposed?.accepted === true) {
     room.takenBytes += bytes.length
+    replica.news.isBusy = count > 1
     return
   }
   for (let number = replica.numberLast - count + 1; number <= replica.numberLast; number++) {
@@ -81,7 +84,10 @@ function send(ctx: MemberContext, replica: Replica, messages: readonly Message[]
     if (batch === undefined) batches.push([message])
     else batch.push(message)
   }
-  for (const batch of batches) ctx.tell(batch[0].to as typeof ctx.self, 'raft', { messages: batch })
+  for (const batch of batches) {
+    addNewsForReader(replica, batch)
+    ctx.tell(batch[0].to as typeof ctx.self, 'raft', { messages: batch })
+  }
 }
 
 function save(ctx: MemberContext, replica: Replica, { mustSync, snapshot, entries, hardState }: Ready): void {

@@ -20,10 +20,10 @@ export interface SnapshotLimits {
 
 export const snapshotLimits: SnapshotLimits = { entriesMax: 20_000, bytesMax: 32 << 20 }
 
-/** Of a larger state the limits are as many times higher: to write it takes the longer, too. */
-const smallStateBytes = 32 << 20
-/** At most: a start reads all that follows the last snapshot, and until the next one it takes room on the disk and in memory. */
-const timesMax = 4
+/** Of a larger state the limits are as many times higher: a snapshot is worth writing once it takes half of the log that it replaces. */
+const smallStateBytes = 16 << 20
+/** At most: a start reads all that follows the last snapshot, and until the next one it takes room on the disk. */
+const timesMax = 8
 
 const retryMs = 1000 // After a file could not be written.
 const underWayMs = 10

@@ -6,8 +6,7 @@
 // it before (etcd #15220).
 
 import { type Context, type Refusal, refuse, type Sink } from '../../runtime/actor/index.js'
-import { isPacked } from '../../runtime/std/index.js'
-import { type Event, type Mvcc, type WatchDelivery, WatchHub } from '../mvcc/index.js'
+import { type Event, hasPackedValue, type Mvcc, type WatchDelivery, WatchHub } from '../mvcc/index.js'
 import type { StoreAsked, StoreWatch, StoreWatchBatch } from '../storage/index.js'
 import { misfitOfNeed, type Need } from './access.js'
 import { asItWas } from './answers.js'
@@ -161,7 +160,7 @@ function push(
   }
 }
 
-const isOfPacked = ({ kv, prev }: Event): boolean => isPacked(kv.value) || (prev !== undefined && isPacked(prev.value))
+const isOfPacked = ({ kv, prev }: Event): boolean => hasPackedValue(kv) || (prev !== undefined && hasPackedValue(prev))
 
 const asItWasTold = (event: Event): Event =>
   event.prev === undefined ? { ...event, kv: asItWas(event.kv) } : { ...event, kv: asItWas(event.kv), prev: asItWas(event.prev) }

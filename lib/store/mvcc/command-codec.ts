@@ -216,7 +216,7 @@ function refinementOf(query: RangeQuery): readonly number[] | undefined {
   return numbers.some(number => number !== 0) ? numbers : undefined
 }
 
-/** Values are views of the entry, which the log keeps, too, for as long as most of them count: see `Keyspace.compact`. */
+/** Values are views of the entry, until `Keyspace.shrink` comes to them. */
 export class CommandReader {
   readonly #recent = recentKeys()
   #reader = new ByteReader(new Uint8Array(0))

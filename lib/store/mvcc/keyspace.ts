@@ -10,10 +10,16 @@ import sortedBtree from 'sorted-btree'
 import { unbounded } from './key.js'
 import { isTombstone, type KeyValue, tombstone } from './key-value.js'
 import { answerOf, countNeeded, type RangeQuery, type RangeResult } from './range-query.js'
+import { Shrinker, valueBytesOf, withOwnValue } from './shrinker.js'
 
 /** What a version costs beside its key and value: about what it takes in memory, and in a database of etcd. */
 const versionBytes = 128
-const bytesOf = ({ key, value }: KeyValue): number => versionBytes + key.length + value.length
+const bytesOf = (kv: KeyValue): number => versionBytes + kv.key.length + valueBytesOf(kv)
+
+/** So much of the newest changes stays as it came. Little, so that the entries they came in are still young when they become garbage. */
+const recentBytesMax = 256 << 10
+/** Of one call: a few milliseconds. */
+const shrunkBytesMax = 2 << 20
 
 /** A list that grows has room for sixteen more, which most keys never need: it takes more than all else that is kept of a key. */
 const growingFrom = 4
@@ -32,6 +38,12 @@ export class KeyHistory {
     const { versions } = this
     if (versions.length >= growingFrom) (versions as KeyValue[]).push(kv)
     else this.versions = versions.length === 0 ? [kv] : versions.concat(kv)
+  }
+
+  /** Puts a version in the place of the one of its revision. */
+  replace(kv: KeyValue): void {
+    const versions = this.versions as KeyValue[]
+    versions[lowerBound(versions, kv.modRevision)] = kv
   }
 
   /** The version to be seen at `revision`. */
@@ -56,6 +68,10 @@ export class Keyspace {
   #logStart = 0
   #logBytes = 0
   #bytes = 0
+  readonly #shrinker = new Shrinker()
+  /** The position of the first change that is not shrunk. */
+  #recentStart = 0
+  #recentBytes = 0
 
   get keys(): number {
     return this.#points.size
@@ -80,7 +96,7 @@ export class Keyspace {
   revisionWithin(bytes: number): number {
     let left = bytes
     let at = this.#log.length
-    while (at > 0 && left >= 0) left -= (this.#log[--at] as KeyValue).value.length
+    while (at > 0 && left >= 0) left -= valueBytesOf(this.#log[--at] as KeyValue)
     const last = this.#log[left < 0 ? at : at - 1]
     return last === undefined ? 0 : last.modRevision + 1
   }
@@ -116,6 +132,7 @@ export class Keyspace {
     this.#log.push(kv)
     this.#logBytes += value.length
     this.#bytes += bytesOf(kv)
+    this.#recentBytes += bytesOf(kv)
     return kv
   }
 
@@ -128,14 +145,33 @@ export class Keyspace {
     this.#bytes += bytesOf(kv)
   }
 
-  /** Adds a version as it was, after all others of its key. `inLog` says whether it belongs to the changes. */
-  restore(kv: KeyValue, inLog: boolean): void {
+  /** Adds a version as it was, after all others of its key. `inLog` says whether it belongs to the changes. Its value may be a view. */
+  restore(read: KeyValue, inLog: boolean): void {
+    const kv = this.#shrinker.shrunk(read)
     const history = this.#points.get(kv.key) ?? this.#add(kv.key)
     history.add(kv)
     this.#bytes += bytesOf(kv)
     if (!inLog) return
     this.#log.push(kv)
-    this.#logBytes += kv.value.length
+    this.#logBytes += read.value.length
+    this.#recentStart = this.logEnd
+  }
+
+  /** Shrinks the newest changes if they are many. Best called once watchers have had them. True: more is left for another call. */
+  shrink(): boolean {
+    if (this.#recentBytes <= recentBytesMax) return false
+    let at = Math.max(0, this.#recentStart - this.#logStart)
+    let bytes = 0
+    for (; at < this.#log.length && bytes < shrunkBytesMax; at++) {
+      const kv = this.#log[at] as KeyValue
+      const shrunk = this.#shrinker.shrunk(kv)
+      this.#log[at] = shrunk
+      this.#points.get(kv.key)?.replace(shrunk)
+      bytes += bytesOf(kv)
+    }
+    this.#recentStart = this.#logStart + at
+    if (at === this.#log.length) this.#recentBytes = 0
+    return this.#recentBytes > 0
   }
 
   /** Every key in order, those deleted but not yet compacted included. */
@@ -170,7 +206,7 @@ export class Keyspace {
     const end = lowerBound(this.#log, revision + 1)
     for (let at = 0; at < end; at++) this.#trim((this.#log[at] as KeyValue).key, revision)
     const kept = lowerBound(this.#log, revision)
-    for (const kv of this.#log.splice(0, kept)) this.#logBytes -= kv.value.length
+    for (const kv of this.#log.splice(0, kept)) this.#logBytes -= valueBytesOf(kv)
     this.#logStart += kept
   }
 
@@ -202,16 +238,6 @@ export class Keyspace {
     this.#order.set(key, history)
     return history
   }
-}
-
-/** Of a buffer that a value keeps alive, so much may be of others. */
-const sharedBytesMax = 512
-
-/** Values are views of the log's entries, most of which are gone by now. */
-function withOwnValue(kv: KeyValue): KeyValue {
-  const { key, value, createRevision, modRevision, version, lease } = kv
-  if (value.buffer.byteLength - value.length <= sharedBytesMax) return kv
-  return { key, value: new Uint8Array(value), createRevision, modRevision, version, lease }
 }
 
 /** The place of the first whose revision is at least `revision`, among those ascending by revision. */

@@ -21,6 +21,7 @@ import { ByteReader, ByteWriter, recentKeys } from './bytes.js'
 import { unbounded } from './key.js'
 import { type KeyValue, tombstone } from './key-value.js'
 import { Mvcc, type MvccOptions } from './mvcc.js'
+import { lentValueOf, valueBytesOf } from './shrinker.js'
 
 const formatVersion = 4
 const chunkBytesMin = 1 << 20
@@ -189,8 +190,8 @@ function* chunksOfItems<T>(
 function capacityFor(...lists: readonly (readonly KeyValue[])[]): number {
   let bytes = frameBytes
   for (const versions of lists) {
-    for (const { key, value } of versions) {
-      bytes += key.length + value.length + versionBytesMax
+    for (const kv of versions) {
+      bytes += kv.key.length + valueBytesOf(kv) + versionBytesMax
       if (bytes >= chunkBytesMin) return chunkBytesMin + chunkBytesSpare
     }
   }
@@ -215,7 +216,7 @@ function writeVersion(writer: ByteWriter, kv: KeyValue): void {
   if (kv.version === 0) return
   writer.number(kv.createRevision)
   writer.number(kv.lease)
-  writer.value(kv.value)
+  writer.value(lentValueOf(kv))
 }
 
 function readVersion(reader: ByteReader): KeyValue {
@@ -225,7 +226,7 @@ function readVersion(reader: ByteReader): KeyValue {
   if (version === 0) return tombstone(key, modRevision)
   const createRevision = reader.number()
   const lease = reader.number()
-  return { key, value: reader.value(), createRevision, modRevision, version, lease }
+  return { key, value: reader.view(), createRevision, modRevision, version, lease }
 }
 
 function restoreChunk(restoring: Restoring, reader: ByteReader): void {

@@ -23,6 +23,7 @@ export interface RaftLimits {
   readonly readsMax: number // Reads waiting for their index.
   readonly tailEntriesMax: number // Kept in memory below a snapshot for slow followers.
   readonly tailBytesMax: number
+  readonly logBytesMin: number // A longer log forgets what all members hold, without waiting for a snapshot.
 }
 
 /**
@@ -61,7 +62,8 @@ export const defaultLimits: RaftLimits = {
   committedBytesMax: 8 << 20,
   readsMax: 65536,
   tailEntriesMax: 5000, // As etcd keeps for followers that are slow.
-  tailBytesMax: 64 << 20
+  tailBytesMax: 64 << 20,
+  logBytesMin: 256 << 10
 }
 
 export type RaftSettings = RaftConfig & RaftLimits

@@ -65,6 +65,8 @@ export class Core {
   leaseBroken = false // A leader told somebody to force an election: nobody may count on a lease in this term any more.
   heardTicks = 0 // When it last heard any leader, or started.
   snapshotMeta: SnapshotMeta | null
+  held = 0 // Up to here every member had the log on its disk, when a leader last looked.
+  needsSnapshot = false // A member lacks entries that the log has forgotten and no snapshot covers.
   installing: Snapshot | null = null
   before: Message[] = []
   after: Message[] = []

@@ -38,6 +38,7 @@ export function acceptAppend(core: Core, append: Append): void {
     return
   }
   log.commitTo(Math.min(append.commit, last))
+  core.held = Math.max(core.held, append.held ?? 0)
   acknowledge(core, append.from, last)
 }
 

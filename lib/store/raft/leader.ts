@@ -8,7 +8,7 @@
 import { assert } from '../../runtime/std/index.js'
 import type { Core } from './core.js'
 import { entryBytes } from './log.js'
-import type { AppendResponse, HeartbeatResponse, ReadIndexRequest } from './message.js'
+import type { Append, AppendResponse, HeartbeatResponse, ReadIndexRequest } from './message.js'
 import type { Progress } from './progress.js'
 import { majority, reachedByMajority, verdict } from './quorum.js'
 import type { ReadRequest } from './read-index.js'
@@ -189,7 +189,17 @@ function append(core: Core, progress: Progress): void {
   }
   const full = progress.isFull(settings.inflightMessagesMax, settings.inflightBytesMax)
   const entries = full ? [] : log.page(progress.next, settings.appendBytesMax)
-  core.send({ type: 'append', from: core.id, to: progress.id, term: core.term, prevIndex, prevTerm, entries, commit: log.commit })
+  const message: Append = {
+    type: 'append',
+    from: core.id,
+    to: progress.id,
+    term: core.term,
+    prevIndex,
+    prevTerm,
+    entries,
+    commit: log.commit
+  }
+  core.send(core.held === 0 ? message : { held: core.held, ...message })
   progress.recheck = false
   if (progress.state === 'probe') {
     progress.probeSent = true
@@ -205,14 +215,14 @@ function append(core: Core, progress: Progress): void {
 }
 
 function sendSnapshot(core: Core, progress: Progress): void {
-  if (!progress.active) {
-    // Not for one that may be dead; it is probed again once it answers a heartbeat.
+  const meta = core.snapshotMeta
+  if (!progress.active || meta === null || meta.index < core.log.base.index) {
+    // Not for one that may be dead, and not before the owner has written one: it is probed again once it answers a heartbeat.
+    core.needsSnapshot ||= progress.active
     progress.becomeProbe()
     progress.probeSent = true
     return
   }
-  const meta = core.snapshotMeta
-  assert(meta !== null && meta.index >= core.log.base.index, 'what the log forgot is in the snapshot', { base: core.log.base.index })
   progress.becomeSnapshot(meta.index, core.settings.snapshotTicksMax)
   core.send({ type: 'snapshot', from: core.id, to: progress.id, term: core.term, snapshot: { meta } })
 }

@@ -172,11 +172,16 @@ export class RaftLog {
       if (bytes > tailBytesMax) break
       keep--
     }
-    const dropped = keep - 1 - this.#base.index
+    this.forget(keep - 1)
+  }
+
+  /** Forgets the entries up to `index`, which were applied. */
+  forget(index: number): void {
+    const dropped = index - this.#base.index
     if (dropped <= 0) return
-    const term = this.termAt(keep - 1) as number
+    const term = this.termAt(index) as number
     for (const entry of this.#entries.splice(0, dropped)) this.#bytes -= entryBytes(entry)
-    this.#base = { index: keep - 1, term }
+    this.#base = { index, term }
   }
 
   #push(entry: Entry): void {

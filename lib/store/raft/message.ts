@@ -75,6 +75,8 @@ export interface Append extends Envelope {
   readonly prevTerm: number
   readonly entries: readonly Entry[]
   readonly commit: number
+  /** Every member holds the log up to here on its disk (forgetting.ts). */
+  readonly held?: number
 }
 
 /** Accepted: the log agrees with the leader's up to `index`, on disk. Rejected: `index` is the append's prevIndex, and the hint says where to try next. */

@@ -38,14 +38,15 @@ import {
   transfer
 } from './changing.js'
 import type { RaftConfig } from './config.js'
-import { Core, type ReadState, type Recovered, type Role } from './core.js'
+import { Core, type ReadState, type Recovered } from './core.js'
 import { campaign, hintElection, mayCampaign, ownVoteSaved, quietElectionTicks, release, tickElection } from './election.js'
 import { forwardReads, hasToForward } from './follower.js'
+import { forgetHeld, forgetSnapshotted } from './forgetting.js'
 import { type Insight, insightOf } from './insight.js'
 import { addRead, flush, hasToFlush, ownLogSaved, quietLeaderTicks, tickLeader } from './leader.js'
-import { type ChangeMisfit, type Membership, membersOf, type ProposedChange } from './membership.js'
+import type { ChangeMisfit, Membership, ProposedChange } from './membership.js'
 import type { Decided, Entry, HardState, Message, Snapshot, SnapshotMeta } from './message.js'
-import type { ProgressState } from './progress.js'
+import { type RaftStatus, statusOf } from './status.js'
 import { step } from './step.js'
 
 export interface Ready {
@@ -69,36 +70,6 @@ export type Proposed =
     }
 
 export type ReadAccepted = { readonly accepted: true } | { readonly accepted: false; readonly reason: 'no leader' | 'too many reads' }
-
-export interface PeerStatus {
-  readonly id: string
-  readonly isLearner: boolean
-  readonly state: ProgressState
-  readonly match: number
-  readonly next: number
-  readonly inflight: number
-  readonly active: boolean
-  readonly silentTicks: number | null // Since it was heard last; null: not in this term.
-}
-
-export interface RaftStatus {
-  readonly id: string
-  readonly role: Role
-  readonly term: number
-  readonly vote: string | null
-  readonly leader: string | null
-  readonly membership: Membership // As of what is applied.
-  readonly transferringTo: string | null
-  readonly silentTicksMax: number // A member that is silent for longer may be dead.
-  readonly commit: number
-  readonly applied: number
-  readonly saved: number
-  readonly firstIndex: number
-  readonly lastIndex: number
-  readonly logBytes: number
-  readonly uncommittedBytes: number
-  readonly peers: readonly PeerStatus[] // Empty unless leader.
-}
 
 const none: readonly never[] = []
 /** Most lists are empty most of the time: those stay with the core, which adds to them. */
@@ -190,6 +161,7 @@ export class Raft {
       const progress = core.progress.get(id)
       if (progress === undefined || id === core.id) return
       progress.becomeProbe()
+      progress.next = Math.max(progress.next, core.held + 1) // A new leader knows no match yet, and would send a snapshot.
       progress.probeSent = true // Until it answers a heartbeat.
     } else if (id === core.leader) hintElection(core)
   }
@@ -286,15 +258,17 @@ export class Raft {
     ownVoteSaved(core)
     ownLogSaved(core)
     leaveIfJoint(core)
+    forgetHeld(core)
   }
 
   /** The owner has a durable snapshot of its state, of which it asked for this meta then: forget the log below, but for a tail for followers. */
   compact(meta: SnapshotMeta): void {
-    const { log, membership, settings, snapshotMeta } = this.#core
-    if (snapshotMeta !== null && meta.index <= snapshotMeta.index) return
-    assert(log.termAt(meta.index) === meta.term && meta.index <= log.applied, 'a snapshot is of what was applied', { index: meta.index })
-    this.#core.snapshotMeta = meta
-    log.compact(meta.index, membersOf(membership).length > 1 ? settings.tailEntriesMax : 0, settings.tailBytesMax)
+    forgetSnapshotted(this.#core, meta)
+  }
+
+  /** The owner is to write a snapshot now, and to call compact(): a member waits for one. */
+  get needsSnapshot(): boolean {
+    return this.#core.needsSnapshot
   }
 
   /**
@@ -359,40 +333,6 @@ export class Raft {
   }
 
   status(): RaftStatus {
-    const { id, role, term, vote, leader, log, uncommittedBytes, progress, peers, membership, ticks, settings } = this.#core
-    return {
-      id,
-      role,
-      term,
-      vote,
-      leader,
-      membership,
-      transferringTo: this.#core.transfer?.to ?? null,
-      silentTicksMax: settings.electionTicks,
-      commit: log.commit,
-      applied: log.applied,
-      saved: log.saved,
-      firstIndex: log.base.index + 1,
-      lastIndex: log.lastIndex,
-      logBytes: log.bytes,
-      uncommittedBytes: role === 'leader' ? uncommittedBytes : 0,
-      peers: peers.flatMap(peer => {
-        const one = progress.get(peer)
-        return one === undefined
-          ? []
-          : [
-              {
-                id: peer,
-                isLearner: membership.learners.includes(peer),
-                state: one.state,
-                match: one.match,
-                next: one.next,
-                inflight: one.inflight,
-                active: one.active,
-                silentTicks: one.heardTicks === null ? null : ticks - one.heardTicks
-              }
-            ]
-      })
-    }
+    return statusOf(this.#core)
   }
 }

@@ -1,7 +1,7 @@
 // News: what is held back, for how long, and what makes it needless.
 
 import t from 'tap'
-import { holdNews, newsDelayMs, noNews, takeNews } from '../../../lib/store/member/news.js'
+import { addNewsForReader, busyNewsDelayMs, holdNews, newsDelayMs, noNews, takeNews } from '../../../lib/store/member/news.js'
 import type { Message } from '../../../lib/store/raft/index.js'
 
 const news = (to: string, commit: number): Message => ({ type: 'heartbeat', from: 'a', to, term: 1, commit, round: 0 }) as Message
@@ -10,19 +10,20 @@ const append = (to: string): Message => ({ type: 'append', from: 'a', to, term: 
 
 /** A leader's news, and the timer it set: when it fires, if it is set. */
 function leader() {
-  const replica = { news: noNews() } as never
+  const replica = { news: noNews() }
   const timers: number[] = []
   const ctx = { nowMs: 100, timer: (_name: string, _clock: string, delayMs: number) => timers.push(ctx.nowMs + delayMs) }
   return {
+    replica,
     timers,
     tell: (message: Message, atMs = ctx.nowMs) => {
       ctx.nowMs = atMs
-      return holdNews(ctx as never, replica, message)
+      return holdNews(ctx as never, replica as never, message)
     },
     /** What leaves when the timer fires that was set last. */
     fire: () => {
       ctx.nowMs = timers.at(-1) as number
-      return takeNews(ctx as never, replica).map(({ to, commit }: any) => `${to} ${commit}`)
+      return takeNews(ctx as never, replica as never).map(({ to, commit }: any) => `${to} ${commit}`)
     }
   }
 }
@@ -67,4 +68,25 @@ t.test('an append or a heartbeat says it, to whom it goes, and is not held', asy
     t.strictSame(fire(), [], 'nor what waited')
     t.equal(timers.length, 2, 'and then the timer rests')
   }
+})
+
+t.test('after an entry of several writes it waits longer, but not for a lone write that follows', async t => {
+  const { replica, timers, tell, fire } = leader()
+  replica.news.isBusy = true
+  tell(news('b', 1), 100)
+  replica.news.isBusy = false
+  tell(news('b', 2), 101)
+  t.strictSame(timers, [100 + busyNewsDelayMs, 101 + newsDelayMs])
+  t.strictSame(fire(), ['b 2'])
+})
+
+t.test('it goes along with the answer to a read, to who reads', async t => {
+  const { replica, tell, fire } = leader()
+  tell(news('b', 1))
+  tell(news('c', 1))
+  const answer: Message = { type: 'readIndexResponse', from: 'a', to: 'b', term: 1, batch: 1, index: 1 }
+  const sent: Message[] = [answer]
+  addNewsForReader(replica as never, sent)
+  t.strictSame(sent, [answer, news('b', 1)])
+  t.strictSame(fire(), ['c 1'])
 })

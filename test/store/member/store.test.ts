@@ -243,13 +243,13 @@ t.test('the larger the state, the longer the log between two snapshots, up to a 
     [1, 19_999, 31, false],
     [1, 20_000, 1, true],
     [1, 10, 32, true],
-    [32, 20_000, 1, true],
-    [64, 39_999, 63, false],
-    [64, 40_000, 1, true],
-    [64, 10, 64, true],
-    [2000, 79_999, 127, false],
-    [2000, 80_000, 1, true],
-    [2000, 10, 128, true]
+    [16, 20_000, 1, true],
+    [32, 39_999, 63, false],
+    [32, 40_000, 1, true],
+    [32, 10, 64, true],
+    [2000, 159_999, 255, false],
+    [2000, 160_000, 1, true],
+    [2000, 10, 256, true]
   ]
   for (const [stateMiB, entries, logMiB, isDue] of table) {
     const applied = { index: 500 + entries, snapshotIndex: 500, bytesSinceSnapshot: logMiB * MiB }

@@ -141,14 +141,14 @@ class Play {
   #check({ request, cursor }: Client, delivery: WatchDelivery & { type: 'events' }): void {
     const expected = this.model.events(request, cursor, delivery.revision)
     deepStrictEqual(
-      delivery.events.map(({ type, kv }) => ({ type, kv })),
+      delivery.events.map(({ type, kv }) => ({ type, kv: { ...kv } })),
       expected.map(({ type, kv }) => ({ type, kv }))
     )
     if (expected.some((event, at) => event.kv.modRevision === expected[at - 1]?.kv.modRevision)) this.seen.split++
     for (const [at, { kv, prev }] of delivery.events.entries()) {
       const was = request.prevKv === true ? expected[at]?.prev : undefined
       const mayBeGone = kv.modRevision <= this.model.compactRevision
-      if (prev !== undefined || !mayBeGone) deepStrictEqual(prev, was, `what was before ${kv.modRevision}`)
+      if (prev !== undefined || !mayBeGone) deepStrictEqual(prev && { ...prev }, was, `what was before ${kv.modRevision}`)
     }
   }
 

@@ -238,6 +238,7 @@ export class Cluster {
 
   tick(id: string, times = 1): void {
     for (let i = 0; i < times; i++) this.act(id, tickOnce)
+    if (this.member(id).raft?.needsSnapshot === true) this.compact(id)
   }
 
   propose(id: string, text: string): boolean {

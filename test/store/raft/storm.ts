@@ -92,6 +92,7 @@ export function storm(seed: number, { size, spares, leases, leaves, limits, ...t
       uncommittedBytesMax: 100,
       committedBytesMax: 300,
       tailEntriesMax: pick(random, [0, 3]),
+      logBytesMin: seed % 4 === 3 ? 0 : 1 << 20,
       ...limits
     }
   })

@@ -170,10 +170,12 @@ export function storePlan(seed: number, salt: number, demand: (random: Random) =
 
 /** Limits far below those of use, so that what they lead to happens within seconds. */
 function drawArgs(random: Random) {
+  const snapshots = { entriesMax: pick(random, [10, 40, 150, 1000]), bytesMax: pick(random, [4096, 65536, 1 << 20]) }
   return {
-    snapshots: { entriesMax: pick(random, [10, 40, 150, 1000]), bytesMax: pick(random, [4096, 65536, 1 << 20]) },
+    snapshots,
     segmentBytesMax: pick(random, [1024, 8192, 65536, 1 << 20]),
     raft: {
+      logBytesMin: snapshots.entriesMax === 1000 ? 4096 : 1 << 20, // Where snapshots are rare, logs forget without them.
       tailEntriesMax: pick(random, [0, 5, 50, 1000]),
       appendBytesMax: pick(random, [200, 4096, 1 << 20]),
       inflightMessagesMax: pick(random, [1, 4, 256]),

@@ -1,0 +1,73 @@
+// Status: what a member tells its owner of itself, and a leader of its followers.
+
+import type { Core, Role } from './core.js'
+import type { Membership } from './membership.js'
+import type { ProgressState } from './progress.js'
+
+export interface PeerStatus {
+  readonly id: string
+  readonly isLearner: boolean
+  readonly state: ProgressState
+  readonly match: number
+  readonly next: number
+  readonly inflight: number
+  readonly active: boolean
+  readonly silentTicks: number | null // Since it was heard last; null: not in this term.
+}
+
+export interface RaftStatus {
+  readonly id: string
+  readonly role: Role
+  readonly term: number
+  readonly vote: string | null
+  readonly leader: string | null
+  readonly membership: Membership // As of what is applied.
+  readonly transferringTo: string | null
+  readonly silentTicksMax: number // A member that is silent for longer may be dead.
+  readonly commit: number
+  readonly applied: number
+  readonly saved: number
+  readonly firstIndex: number
+  readonly lastIndex: number
+  readonly logBytes: number
+  readonly uncommittedBytes: number
+  readonly peers: readonly PeerStatus[] // Empty unless leader.
+}
+
+export function statusOf(core: Core): RaftStatus {
+  const { id, role, term, vote, leader, log, uncommittedBytes, progress, peers, membership, ticks, settings } = core
+  return {
+    id,
+    role,
+    term,
+    vote,
+    leader,
+    membership,
+    transferringTo: core.transfer?.to ?? null,
+    silentTicksMax: settings.electionTicks,
+    commit: log.commit,
+    applied: log.applied,
+    saved: log.saved,
+    firstIndex: log.base.index + 1,
+    lastIndex: log.lastIndex,
+    logBytes: log.bytes,
+    uncommittedBytes: role === 'leader' ? uncommittedBytes : 0,
+    peers: peers.flatMap(peer => {
+      const one = progress.get(peer)
+      return one === undefined
+        ? []
+        : [
+            {
+              id: peer,
+              isLearner: membership.learners.includes(peer),
+              state: one.state,
+              match: one.match,
+              next: one.next,
+              inflight: one.inflight,
+              active: one.active,
+              silentTicks: one.heardTicks === null ? null : ticks - one.heardTicks
+            }
+          ]
+    })
+  }
+}
