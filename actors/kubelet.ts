@@ -2,7 +2,7 @@
 //
 // Containers outlive it. A kubelet that starts takes over what it finds; pods whose objects are gone are cleaned up.
 
-import { findModule, type ModuleImage, resolveImage } from '../lib/containers/images/index.js'
+import { findModule, imageResolver, type ModuleImage } from '../lib/containers/images/index.js'
 import { type ActorRuntimeOptions, type ContainerEvents, RuncRuntime, runcAddress } from '../lib/containers/runtime/index.js'
 import { SimulatedRuntime } from '../lib/containers/simulated/index.js'
 import { containersThread, StandInRuntime } from '../lib/containers/stand-in/index.js'
@@ -349,8 +349,9 @@ function* begin(ctx: KubeletContext, state: KubeletState, client: ApiClient): Fl
 /** `changed`: the node's status has something new to say. */
 function runtimesOf(ctx: KubeletContext, args: KubeletArgs, { state, changed }: { state(): KubeletState; changed(): void }): Runtimes {
   const isAdded = (image: string): boolean => findModule(image, state().args.images ?? []) !== undefined
+  const resolve = imageResolver(args.unknownImages ?? 'refuse')
   const pull = (image: string) => {
-    const pulled = resolveImage(image, state().args.images ?? [], args.unknownImages ?? 'refuse')
+    const pulled = resolve(image, state().args.images)
     return pulled.ok && args.tls ? { ...pulled, kubeletCertificate: { certPem: args.tls.certPem, keyPem: args.tls.keyPem } } : pulled
   }
   if (args.runtime === 'simulated') {

@@ -124,6 +124,15 @@ export function resolveImage(text: string, modules: readonly ModuleImage[], unkn
   }
 }
 
+/** `resolveImage` that remembers its last answer: pods of one workload come in a row, and an answer costs a digest. */
+export function imageResolver(unknown: 'refuse' | 'simulate'): (text: string, modules: readonly ModuleImage[] | undefined) => Pull {
+  let last: { readonly text: string; readonly modules: readonly ModuleImage[] | undefined; readonly pulled: Pull } | undefined
+  return (text, modules) => {
+    if (last?.text !== text || last.modules !== modules) last = { text, modules, pulled: resolveImage(text, modules ?? [], unknown) }
+    return last.pulled
+  }
+}
+
 /** The program of an image that was pulled. */
 export function imageOf(normalised: string, modules: readonly ModuleImage[]): Image {
   const own = findModule(normalised, modules)

@@ -519,7 +519,7 @@ t.test('containers that are to have more or less', t => {
   const run = { phase: 'running', id: 'first' } as ContainerView['run']
   const runs = { containers: new Map([['app', { ...newContainerView, run }]]), ending: undefined }
   const allocation = new PodAllocation(host as never, sized('1'), () => undefined)
-  const given = (): unknown => allocation.given.get('app')?.requests?.cpu
+  const given = (): unknown => allocation.given('app')?.requests?.cpu
   t.strictSame([allocation.settle(sized('1'), runs), events], [[], []])
   room = { reason: 'Deferred', message: 'full' }
   allocation.settle(sized('2'), runs)
@@ -549,7 +549,7 @@ t.test('containers that are to have more or less', t => {
   t.equal(told.length, 1)
   const known = { containerStatuses: [{ name: 'app', resources: { requests: { cpu: '1' } } }] } as unknown as Pod['status']
   t.equal(
-    new PodAllocation(host as never, sized('2', {}, known), () => undefined).given.get('app')?.requests?.cpu,
+    new PodAllocation(host as never, sized('2', {}, known), () => undefined).given('app')?.requests?.cpu,
     '1',
     'as an earlier life gave it'
   )

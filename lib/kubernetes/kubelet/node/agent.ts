@@ -5,7 +5,6 @@
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, isAlreadyExists, isNotFound, type Recorder, resources } from '../../client/index.js'
-import type { Node } from '../../kinds/index.js'
 import { formatMicroTime } from '../../object/index.js'
 import type { Ailment, NodePressure } from '../eviction/node-pressure.js'
 import type { ContainerRuntime } from '../runtime.js'
@@ -66,7 +65,7 @@ export class NodeAgent {
   readonly #client: ApiClient
   readonly #recorder: Recorder
   readonly #options: NodeAgentOptions
-  #node: Node | undefined
+  #uid: string | undefined // Of its Node.
   #reportedAtMs = 0
   #renewedAtMs = 0
   #ailments: readonly Ailment[] = []
@@ -80,7 +79,7 @@ export class NodeAgent {
   }
 
   get registered(): boolean {
-    return this.#node !== undefined
+    return this.#uid !== undefined
   }
 
   start(): void {
@@ -117,7 +116,7 @@ export class NodeAgent {
     const nowMs = this.#ctx.clusterMs
     const created = yield* this.#client.create(resources.nodes, newNode(facts, nowMs))
     if (created.ok) {
-      this.#node = created.value
+      this.#uid = created.value.metadata.uid ?? ''
       this.#reportedAtMs = nowMs
       return true
     }
@@ -132,7 +131,7 @@ export class NodeAgent {
     const mine = found.value.spec?.podCIDR === undefined ? patch : { metadata: patch.metadata }
     const patched = yield* this.#client.patch(resources.nodes, { name: facts.name }, mine)
     if (!patched.ok) return false
-    this.#node = patched.value
+    this.#uid = patched.value.metadata.uid ?? ''
     return yield* this.#report(true)
   }
 
@@ -144,7 +143,7 @@ export class NodeAgent {
     this.#ailments = ailments
     const found = yield* this.#client.get(resources.nodes, { name: facts.name })
     if (!found.ok) return false
-    this.#node = found.value
+    this.#uid = found.value.metadata.uid ?? ''
     const own = withRuntime(nodeStatus(facts, found.value, nowMs, ailments), this.#options.runtime.status)
     const status = withPlugins(own, this.#options.plugins?.())
     if (!always && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(found.value.status, status)) return true
@@ -189,7 +188,7 @@ export class NodeAgent {
     const timeoutMs = Math.min(leaseTimeoutMs, this.#options.leaseRenewMs)
     const renewed = yield* this.#client.patch(resources.leases, at, { spec }, { timeoutMs, members: [] })
     if (renewed.ok || !isNotFound(renewed)) return renewed.ok
-    const lease = nodeLease(name, this.#node?.metadata.uid ?? '', this.#ctx.clusterMs)
+    const lease = nodeLease(name, this.#uid ?? '', this.#ctx.clusterMs)
     const created = yield* this.#client.create(resources.leases, lease, { timeoutMs })
     if (!created.ok) this.#ctx.log('no lease', { node: name, reason: created.error.reason, message: created.error.message })
     return created.ok

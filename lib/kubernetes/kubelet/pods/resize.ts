@@ -10,7 +10,10 @@ import { containersOf, type PodView } from '../container-view.js'
 import { resourcesOf } from '../containers/resources.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
 
-export type Allocation = ReadonlyMap<string, ResourceRequirements | undefined> // By container.
+type Allocation = readonly { readonly name: string; readonly resources?: ResourceRequirements | undefined }[] // Of each container.
+
+const resourcesIn = (allocation: Allocation, container: string): ResourceRequirements | undefined =>
+  allocation.find(({ name }) => name === container)?.resources
 
 export interface ResizeRefusal {
   readonly reason: 'Deferred' | 'Infeasible'
@@ -19,15 +22,19 @@ export interface ResizeRefusal {
 
 /** What an earlier life of the kubelet gave them stands in the status. */
 function allocationOf({ spec, status }: Pod): Allocation {
-  const known = new Map(
-    [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].map(one => [one.name, one.resources])
-  )
-  return new Map([...(spec.initContainers ?? []), ...spec.containers].map(({ name, resources }) => [name, known.get(name) ?? resources]))
+  const known = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
+  const containers = spec.initContainers?.concat(spec.containers) ?? spec.containers
+  return known.length === 0
+    ? containers
+    : containers.map(({ name, resources }) => ({ name, resources: resourcesIn(known, name) ?? resources }))
 }
 
 /** Containers that ask for something else than they have. */
 const toResize = (pod: Pod, allocation: Allocation): readonly Container[] =>
-  containersOf(pod).filter(({ name, resources }) => !semanticEqual(resources ?? {}, allocation.get(name) ?? {}))
+  containersOf(pod).filter(({ name, resources }) => {
+    const given = resourcesIn(allocation, name)
+    return resources !== given && !semanticEqual(resources ?? {}, given ?? {})
+  })
 
 /** Whether the container has to start anew for that. */
 function isRestartedFor({ resources, resizePolicy = [] }: Container, before: ResourceRequirements | undefined): boolean {
@@ -62,8 +69,8 @@ export class PodAllocation {
     this.#given = allocationOf(pod)
   }
 
-  get given(): Allocation {
-    return this.#given
+  given(container: string): ResourceRequirements | undefined {
+    return resourcesIn(this.#given, container)
   }
 
   /** What that run of a container has, if that is not what its container is given. */
@@ -86,13 +93,13 @@ export class PodAllocation {
     }
     if (changed.length === 0) return []
     const old = this.#given
-    this.#given = new Map(containersOf(pod).map(({ name, resources }) => [name, resources]))
+    this.#given = containersOf(pod)
     const running = changed.filter(({ name }) => containers.get(name)?.run?.phase === 'running')
-    const restarted = running.filter(container => isRestartedFor(container, old.get(container.name)))
+    const restarted = running.filter(container => isRestartedFor(container, resourcesIn(old, container.name)))
     this.#kept ??= new Map()
     for (const { name } of running) {
       const run = containers.get(name)?.run?.id ?? ''
-      if (this.keptBy(name, run) === undefined) this.#kept.set(name, { run, resources: old.get(name) })
+      if (this.keptBy(name, run) === undefined) this.#kept.set(name, { run, resources: resourcesIn(old, name) })
     }
     const inPlace = running.filter(container => !restarted.includes(container))
     this.#host.ctx.run(this.#apply(pod, inPlace))

@@ -46,7 +46,7 @@ const startingMsMax = 22_000
 export class PodProbes {
   readonly #host: PodHost
   readonly #owner: PodProbesOwner
-  readonly #probes = new Map<string, Probes>()
+  #probes: Map<string, Probes> | undefined // Of the containers that run and have any.
   #lastMs = 0
 
   constructor(host: PodHost, owner: PodProbesOwner) {
@@ -57,7 +57,7 @@ export class PodProbes {
   /** A run began. */
   begin({ container }: Probed, startedAtMs: number): Health {
     const probes = newProbes(container, startedAtMs)
-    this.#probes.set(container.name, probes)
+    this.#keep(container.name, probes)
     return healthOf(probes)
   }
 
@@ -67,32 +67,36 @@ export class PodProbes {
     const startup = fresh.startup === undefined || !started ? fresh.startup : { ...fresh.startup, verdict: 'success' as const }
     const readiness = fresh.readiness === undefined || !ready ? fresh.readiness : { ...fresh.readiness, verdict: 'success' as const }
     const probes = { ...fresh, startup, readiness }
-    this.#probes.set(container.name, probes)
+    this.#keep(container.name, probes)
     return healthOf(probes)
   }
 
+  #keep(name: string, probes: Probes): void {
+    if ((probes.startup ?? probes.readiness ?? probes.liveness) !== undefined) this.#probes = (this.#probes ?? new Map()).set(name, probes)
+  }
+
   end(name: string): void {
-    this.#probes.delete(name)
+    this.#probes?.delete(name)
   }
 
   /** Runs what is due. `ending`: the pod is. Answers when to look again. */
   run(records: Iterable<Probed>, nowMs: number, ending: boolean): number {
     // The clock was set back. Probes keep their pace, as upstream's do, which count on a monotonic clock.
-    if (nowMs < this.#lastMs) for (const name of this.#probes.keys()) this.#hasten(name, this.#lastMs - nowMs)
+    if (nowMs < this.#lastMs) for (const name of this.#probes?.keys() ?? []) this.#hasten(name, this.#lastMs - nowMs)
     this.#lastMs = nowMs
     let wakeAtMs = Number.POSITIVE_INFINITY
     for (const record of records) {
       const { name } = record.container
-      const probes = this.#probes.get(name)
+      const probes = this.#probes?.get(name)
       const view = this.#owner.view(name)
       if (probes === undefined || view?.run?.phase !== 'running') continue
       const stopping = ending || view.busy === 'stopping'
       for (const kind of dueProbes(probes, nowMs, stopping).due) {
-        const known = this.#probes.get(name)
-        if (known !== undefined) this.#probes.set(name, probing(known, kind, probeOf(record.container, kind) ?? {}, nowMs))
+        const known = this.#probes?.get(name)
+        if (known !== undefined) this.#probes?.set(name, probing(known, kind, probeOf(record.container, kind) ?? {}, nowMs))
         this.#owner.track(this.#host.ctx.run(this.#once(record, kind, view.run.id)))
       }
-      const left = this.#probes.get(name)
+      const left = this.#probes?.get(name)
       if (left !== undefined) wakeAtMs = Math.min(wakeAtMs, dueProbes(left, nowMs, stopping).wakeAtMs)
     }
     return wakeAtMs
@@ -101,7 +105,7 @@ export class PodProbes {
   /** A simulated container passes its probes whenever they come. Another may need the time. */
   delays(records: Iterable<Probed>, nowMs: number): Delay[] {
     return [...records].flatMap(({ container }) => {
-      const probes = this.#probes.get(container.name)
+      const probes = this.#probes?.get(container.name)
       const run = this.#host.runtime.capabilities.namespaces ? this.#owner.view(container.name)?.run : undefined
       const awaited = probes && awaitedProbe(probes, run && run.startedAtMs + startingMsMax)
       if (awaited === undefined) return []
@@ -115,8 +119,8 @@ export class PodProbes {
   }
 
   #hasten(name: string, byMs: number): void {
-    const probes = this.#probes.get(name)
-    if (probes !== undefined) this.#probes.set(name, earlier(probes, byMs))
+    const probes = this.#probes?.get(name)
+    if (probes !== undefined) this.#probes?.set(name, earlier(probes, byMs))
   }
 
   *#once({ container, init }: Probed, kind: ProbeKind, id: string): Flow<void> {
@@ -139,11 +143,11 @@ export class PodProbes {
       )
     }
     if (result === 'error') return // It counts for nothing, as upstream throws it away.
-    const known = this.#probes.get(container.name)
+    const known = this.#probes?.get(container.name)
     if (known === undefined) return
     const before = healthOf(known)
     const probes = probed(known, kind, probe, result !== 'failure')
-    this.#probes.set(container.name, probes)
+    this.#probes?.set(container.name, probes)
     const health = healthOf(probes)
     // Most answers say what the last one did: nobody need look at the pod for them. When to probe next is known already.
     const same = health.started === before.started && health.ready === before.ready && health.unhealthy === before.unhealthy

@@ -78,7 +78,7 @@ function containerStatus(container: Container, pod: PodView, { waitingReason, ru
   const view = viewOf(pod, container.name)
   const { run, last, restartCount } = view
   const running = run?.phase === 'running'
-  const given = pod.allocation?.given.get(container.name) ?? container.resources
+  const given = pod.allocation?.given(container.name) ?? container.resources
   const kept = running ? pod.allocation?.keptBy(container.name, run.id) : undefined
   const actual = kept === undefined ? given : kept.resources
   const waits = view.waiting !== undefined && !running

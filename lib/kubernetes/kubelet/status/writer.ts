@@ -17,6 +17,7 @@ export class StatusWriter {
   #pod: Pod
   #running: Running | undefined
   #gone = false
+  #stale = false // The status may have changed since it was last asked for.
   #held: Running | undefined
   writes = 0
 
@@ -27,7 +28,7 @@ export class StatusWriter {
     this.#status = status
   }
 
-  /** The newest state of the object: what the API answered, or what was watched. */
+  /** The newest state of the object: what was watched, or what was written since. */
   get pod(): Pod {
     return this.#pod
   }
@@ -43,7 +44,10 @@ export class StatusWriter {
 
   /** The status may have changed. */
   changed(): void {
-    if (this.idle && !this.#gone) this.#running = this.#host.ctx.run(this.#write())
+    this.#stale = true
+    if (!this.idle || this.#gone) return
+    const run = this.#host.ctx.run(this.#write())
+    this.#running = run.done ? undefined : run
   }
 
   /** A container was stopped to start anew. It is told as missing only if that takes a second: upstream's kubelet looks for changes that often. */
@@ -72,18 +76,21 @@ export class StatusWriter {
   }
 
   *#write(): Flow<void> {
-    for (;;) {
-      const patch = this.#patch()
-      if (patch === undefined) return
-      const { namespace, name } = this.#pod.metadata
+    while (this.#stale && !this.#gone) {
+      this.#stale = false
+      const status = this.#status()
+      const changes = status && statusPatch(this.#pod.status ?? {}, status)
+      if (status === undefined || changes === undefined) return
+      const { namespace, name, uid } = this.#pod.metadata
+      const patch = { metadata: { uid }, status: changes }
       const result = yield* this.#host.client.patch(resources.pods, { namespace, name }, patch, {
         type: 'strategic',
         subresource: 'status',
-        members: ['status']
+        members: []
       })
       this.writes++
       if (result.ok) {
-        this.#wrote(result.value)
+        this.#wrote(result.value.metadata.resourceVersion, status)
         continue
       }
       const { reason, code, message } = result.error
@@ -93,21 +100,15 @@ export class StatusWriter {
         this.#host.ctx.log('status refused', { pod: `${namespace}/${name}`, code, message })
         return
       }
+      this.#stale = true
       yield* sleep('real', retryMs)
     }
   }
 
-  /** The rest of the pod comes by its watch, unless it has come already. */
-  #wrote({ metadata: { resourceVersion = '0' }, status = {} }: Pod): void {
-    const { metadata } = this.#pod
+  /** Until the watch shows that revision, with what others wrote meanwhile, the status is taken to be what was written. */
+  #wrote(resourceVersion = '0', status: PodStatus): void {
+    const { apiVersion, kind, metadata, spec } = this.#pod
     if (Number(resourceVersion) <= Number(metadata.resourceVersion ?? 0)) return
-    this.#pod = { ...this.#pod, metadata: { ...metadata, resourceVersion }, status }
-  }
-
-  #patch(): object | undefined {
-    if (this.#gone) return undefined
-    const next = this.#status()
-    const changes = next && statusPatch(this.#pod.status ?? {}, next)
-    return changes && { metadata: { uid: this.#pod.metadata.uid }, status: changes }
+    this.#pod = { apiVersion, kind, metadata: { ...metadata, resourceVersion }, spec, status }
   }
 }
