@@ -40,6 +40,7 @@ export interface CallOptions {
 interface RequestOptions extends CallOptions, Pick<WriteOptions, 'members'> {
   readonly contentType?: string
   readonly heads?: Heads | undefined
+  readonly light?: boolean
   /** What is answered to a success is nothing to the caller: reading it costs as much as writing the request. */
   readonly isBlind?: true
 }
@@ -52,13 +53,14 @@ export interface ListOptions extends CallOptions {
   readonly limit?: number | undefined
   /** Of large objects the metadata is enough. */
   readonly heads?: Heads | undefined
+  /** As informers want it (`ApiRequest`). */
+  readonly light?: boolean
   readonly continue?: string | undefined
 }
 
 export interface WatchOptions extends Omit<ListOptions, 'limit' | 'continue'> {
   readonly allowWatchBookmarks?: boolean
   readonly timeoutSeconds?: number
-  readonly deltas?: boolean
 }
 
 export interface WriteOptions extends CallOptions {
@@ -141,7 +143,7 @@ export class ApiClient {
   }
 
   list<T extends ApiObject>(resource: Resource<T>, options: ListOptions = {}): Flow<Result<ApiList<T>>> {
-    const { namespace, timeoutMs: _, heads: _heads, ...query } = options
+    const { namespace, timeoutMs: _, heads: _heads, light: _light, ...query } = options
     return this.call('GET', resourcePath(resource, { namespace }) + queryText(query), undefined, options)
   }
 
@@ -209,12 +211,13 @@ export class ApiClient {
 
   /** Any request: discovery, `/livez`, a subresource of its own shape. */
   *call<V>(method: ApiRequest['method'], path: string, body?: unknown, options: RequestOptions = {}): Flow<Result<V>> {
-    const { contentType, heads = false } = options
+    const { contentType, heads = false, light = false } = options
     const request: ApiRequest = {
       method,
       path,
       ...(contentType === undefined ? {} : { contentType }),
       ...(heads ? { heads } : {}),
+      ...(light ? { light } : {}),
       ...(body === undefined ? {} : { body: encoder.encode(JSON.stringify(body)) })
     }
     const result = yield* this.#exchange(request, options.timeoutMs ?? this.#options.timeoutMs ?? callTimeoutMs, options)
@@ -226,15 +229,15 @@ export class ApiClient {
    * is the informer's to say.
    */
   *watch(resource: Resource, options: WatchOptions): Flow<Result<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
-    const { namespace, timeoutMs, heads = false, deltas = false, ...query } = options
-    return yield* this.watchAt(resourcePath(resource, { namespace }) + queryText({ watch: true, ...query }), timeoutMs, { heads, deltas })
+    const { namespace, timeoutMs, heads = false, light = false, ...query } = options
+    return yield* this.watchAt(resourcePath(resource, { namespace }) + queryText({ watch: true, ...query }), timeoutMs, { heads, light })
   }
 
   /** As `watch`, by its path. */
   *watchAt(
     path: string,
     timeoutMs = attemptTimeoutMs,
-    form: Pick<ApiRequest, 'heads' | 'deltas'> = {}
+    form: Pick<ApiRequest, 'heads' | 'light'> = {}
   ): Flow<Result<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
     const apiserver = this.apiserver
     const request: ApiRequest = { method: 'GET', path, ...form }

@@ -1,7 +1,7 @@
 // ApiProtocol: what the apiserver accepts from the components of the cluster, by message.
 //
 // The same verbs as over HTTPS, through the same authentication (the sender's address is its identity),
-// authorization and admission. Bodies are the same UTF-8 JSON bytes that go to sockets; the receiver parses them.
+// authorization and admission. Bodies are the same UTF-8 JSON bytes that go to sockets, unless less is asked for; the receiver parses them.
 
 import type { Ref, Stream } from '../../runtime/actor/index.js'
 
@@ -26,10 +26,10 @@ export interface ApiRequest {
   readonly body?: Uint8Array
   readonly heads?: Heads
   /**
-   * Of a watch whose client keeps all that it is told, as informers do. Events may lack managedFields, and with `heads` all but the metadata. One
-   * that has `since`, a revision, has for its object a delta (object/delta.ts) from the state of that revision.
+   * For a list or watch whose client keeps all that it is told, as informers do. Objects may lack managedFields, and with `heads` all but their
+   * metadata. An event that has `since`, a revision, has for its object a delta (object/delta.ts) from the state of that revision.
    */
-  readonly deltas?: boolean
+  readonly light?: boolean
 }
 
 export interface ApiResponse {

@@ -164,7 +164,7 @@ export class Informer<T extends ApiObject> {
     const beganMs = this.#ctx.nowMs
     this.counters.lists++
     for (;;) {
-      const selection = { namespace, labelSelector, fieldSelector, limit, continue: page, timeoutMs: listTimeoutMs, heads }
+      const selection = { namespace, labelSelector, fieldSelector, limit, continue: page, timeoutMs: listTimeoutMs, heads, light: true }
       const result = yield* this.#client.list(resource, selection)
       if (!result.ok) {
         if (limit === undefined || !isExpired(result.error)) {
@@ -212,7 +212,7 @@ export class Informer<T extends ApiObject> {
       labelSelector,
       fieldSelector,
       heads,
-      deltas: true,
+      light: true,
       resourceVersion: this.#revision,
       allowWatchBookmarks: true,
       timeoutSeconds: Math.floor(watchSecondsMin * (1 + this.#ctx.random()))

@@ -215,7 +215,7 @@ export class TestCluster {
   patch = (path: string, type: string, body: unknown, from?: string): Promise<Answer> =>
     this.request({ method: 'PATCH', path, contentType: `application/${type}`, body }, from)
 
-  watch(path: string, options: { from?: string; server?: number; slow?: boolean } & Pick<ApiRequest, 'heads' | 'deltas'> = {}): Watching {
+  watch(path: string, options: { from?: string; server?: number; slow?: boolean } & Pick<ApiRequest, 'heads' | 'light'> = {}): Watching {
     const watching = new Watching()
     const { from = 'root/test', server = 0, slow = false, ...form } = options
     this.#tell(from, 'watch', { request: { method: 'GET', path, ...form }, watching, to: `control-${server}/apiserver`, slow })

@@ -33,12 +33,13 @@ t.test('verbs', async t => {
     const updated = yield* client.update(configMaps, { ...created.value, data: { value: '2' } })
     const stale = yield* client.update(configMaps, { ...created.value, data: { value: '3' } })
     const patched = yield* client.patch(configMaps, created.value.metadata, { data: { other: 'x' } })
+    const partly = yield* client.patch(configMaps, created.value.metadata, {}, { members: [] })
     const got = yield* client.get(configMaps, { namespace: 'default', name: 'a' })
     const missing = yield* client.get(configMaps, { namespace: 'default', name: 'b' })
     const listed = yield* client.list(configMaps, { namespace: 'default' })
     const deleted = yield* client.delete(configMaps, created.value.metadata, { preconditions: { uid: 'other' } })
     const gone = yield* client.delete(configMaps, created.value.metadata)
-    return { created, again, updated, stale, patched, got, missing, listed, deleted, gone }
+    return { created, again, updated, stale, patched, partly, got, missing, listed, deleted, gone }
   })
   t.ok(world.runUntil(() => pending.done, 5000))
   const result = pending.value
@@ -51,6 +52,7 @@ t.test('verbs', async t => {
   t.hasStrict(result?.missing, { ok: false, error: { reason: 'NotFound' } })
   t.hasStrict(result?.listed, { ok: true, value: { items: [{ metadata: { name: 'a' } }] } })
   t.hasStrict(result?.deleted, { ok: false, error: { reason: 'Conflict' } })
+  t.strictSame(result?.partly.ok && Object.keys(result.partly.value).sort(), ['apiVersion', 'kind', 'metadata'])
   t.strictSame(result?.gone, { ok: true, value: undefined })
   t.ok(history.requests.includes('POST /api/v1/namespaces/default/configmaps?fieldManager=test'))
 })
@@ -251,6 +253,35 @@ t.test('after 410 Expired it lists again: no state twice, none older, the last o
       `seed ${seed}: what it knows is what there is`
     )
   }
+})
+
+t.test('an informer merges deltas, passes over one that comes again, and lists anew after a gap', async t => {
+  const { world, history, apiservers } = cluster(4, 1)
+  const key = '/configmaps/default/a'
+  history.write(key, { apiVersion: 'v1', kind: 'ConfigMap', ...configMap('a') } as never, undefined)
+  const seen: Seen[] = []
+  const [one, other] = [follow(world, apiservers, seen), follow(world, apiservers, [])]
+  world.run(world.nowMs + 100)
+  /** Adds a key, and has its delta sent so many times. */
+  const add = (name: string, times: number): void => {
+    const old = history.objects.get(key) as ConfigMap
+    const { metadata } = history.write(key, { ...old, data: { ...old.data, [name]: '' } } as never, old as never)
+    const event = { type: 'MODIFIED', object: { metadata, data: { [name]: '' } }, since: old.metadata.resourceVersion }
+    Object.assign(history.events.at(-1) as HistoryEvent, { text: `${JSON.stringify(event)}\n`.repeat(times) })
+    for (const ref of history.apiservers) world.client.tell(ref as Ref<{ changed(): void }>, 'changed')
+    world.run(world.nowMs + 100)
+  }
+  const states = () => [one, other].map(({ informer }) => [informer?.counters.lists, informer?.store.get('default/a')?.data])
+  add('b', 1)
+  add('c', 2)
+  t.strictSame(states(), Array(2).fill([1, { value: '', b: '', c: '' }]))
+  add('d', 0)
+  add('e', 1)
+  t.strictSame(states(), Array(2).fill([2, { value: '', b: '', c: '', d: '', e: '' }]))
+  t.strictSame(
+    seen.map(({ revision }) => revision),
+    [101, 102, 103, 105]
+  )
 })
 
 t.test('lists in pages; keeps frozen metadata only; a paused apiserver is left', async t => {

@@ -79,7 +79,7 @@ export function callOf(
   // As upstream, a watch goes on: `timeoutSeconds` ends it.
   const askedMs = wanted.verb === 'watch' || isForwarded || isRelayed ? Number.POSITIVE_INFINITY : timeoutOf(query)
   const form = incoming.heads === 'tied' ? tiedForm : incoming.heads === true ? headsForm : insideForm
-  const inside = incoming.deltas ? { ...form, deltas: true } : form
+  const inside = incoming.light ? { ...form, light: true } : form
   const accepted = incoming.inside || isText ? inside : negotiate(incoming.accept, query, resource.kind.schema !== undefined)
   if (wanted.verb === 'watch') checkStreamed(accepted)
   return {

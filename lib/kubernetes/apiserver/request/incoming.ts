@@ -19,9 +19,9 @@ export interface Incoming {
   readonly repeated?: HttpRequest['repeated']
   /** It came by message. */
   readonly inside: boolean
-  /** Then: whether the metadata of large objects is enough, and whether only tied objects matter; whether a watch may tell deltas. */
+  /** Then: whether the metadata of large objects is enough, and whether only tied objects matter; whether it is an informer's. */
   readonly heads?: ApiRequest['heads'] | undefined
-  readonly deltas: boolean
+  readonly light: boolean
   readonly agent: string
   /** The filters fill in these four. Undefined: its credentials are not good. */
   user: User | undefined
@@ -48,7 +48,7 @@ export function incomingOfHttp(request: HttpRequest, timeoutMs: number): Incomin
     repeated: request.repeated,
     inside: false,
     heads: undefined,
-    deltas: false,
+    light: false,
     agent: (headers['user-agent'] ?? 'unknown').split('/')[0] as string,
     user: undefined,
     audited: undefined,
@@ -72,7 +72,7 @@ export function incomingOfMessage(from: string, request: ApiRequest, timeoutMs: 
     repeated: undefined,
     inside: true,
     heads: request.heads,
-    deltas: request.deltas === true,
+    light: request.light === true,
     agent,
     user: undefined,
     audited: undefined,

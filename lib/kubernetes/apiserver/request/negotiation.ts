@@ -21,8 +21,8 @@ export interface Accepted {
   readonly heads?: boolean
   /** Only objects that are tied to something else. */
   readonly tied?: boolean
-  /** Events have no managedFields, and may tell only what has changed. */
-  readonly deltas?: boolean
+  /** Objects may lack managedFields, and events may tell only what has changed. */
+  readonly light?: boolean
 }
 
 export interface MediaType {

@@ -33,7 +33,6 @@ const decoder = new TextDecoder()
 
 /** Who waits for others to convert is told by himself, when it is his time. */
 let late = 0
-const metadataAlone: readonly string[] = []
 
 export class Presentation {
   readonly resource: Resource
@@ -50,15 +49,15 @@ export class Presentation {
     this.accepted = accepted
     this.#protobuf = accepted.form === 'protobuf' ? protobuf : undefined
     this.isRaw = accepted.shape === 'object' && resource.convert === undefined
-    const { form, heads, tied, deltas } = accepted
-    this.variant = (form === 'protobuf' ? 1 : 0) + (heads ? 2 : 0) + (tied ? 4 : 0) + (deltas ? 8 : 0)
+    const { form, heads, tied, light } = accepted
+    this.variant = (form === 'protobuf' ? 1 : 0) + (heads ? 2 : 0) + (tied ? 4 : 0) + (light ? 8 : 0)
   }
 
   /** Those with the same key show the same. */
   get key(): string {
-    const { shape, form, include, metaVersion, heads = false, deltas = false } = this.accepted
+    const { shape, form, include, metaVersion, heads = false, light = false } = this.accepted
     const own = this.resource.convert?.webhook === undefined ? '' : ++late
-    return `${this.resource.apiVersion} ${shape} ${form} ${include} ${metaVersion} ${heads} ${deltas} ${own}`
+    return `${this.resource.apiVersion} ${shape} ${form} ${include} ${metaVersion} ${heads} ${light} ${own}`
   }
 
   /** What selectors look at: fields are named as the version asked for names them. */
@@ -77,6 +76,7 @@ export class Presentation {
   /** One object as JSON. */
   bytes(entry: Entry, nowMs: number): Uint8Array {
     if (this.#isHeadOf(entry)) return entry.head
+    if (this.#isLight(entry)) return excerptOf(entry.members, this.#only).slice()
     return this.isRaw ? entry.bytes : encoder.encode(writeJson(this.value(entry, nowMs)))
   }
 
@@ -86,7 +86,7 @@ export class Presentation {
 
   /** An event of a watch. `known`: the state that the watch has told before. */
   event(type: EventType, entry: Entry, nowMs: number, known?: Entry): Uint8Array {
-    if (this.isRaw && this.accepted.deltas === true && !entry.isPacked) return this.#informerEvent(type, entry, known)
+    if (this.#isLight(entry)) return this.#lightEvent(type, entry, known)
     const protobuf = this.#protobuf
     return protobuf?.event(type, this.#named, this.#body(protobuf, entry, nowMs)) ?? eventLine(type, this.bytes(entry, nowMs))
   }
@@ -115,10 +115,22 @@ export class Presentation {
     return formatted(status, json, this.accepted.form)
   }
 
-  #informerEvent(type: EventType, { members }: Entry, known: Entry | undefined): Uint8Array {
-    const only = this.accepted.heads === true ? metadataAlone : undefined
-    const delta = known === undefined || known.isPacked ? undefined : deltaOf(known.members, members, only)
-    return known === undefined || delta === undefined ? eventLine(type, excerptOf(members, only)) : deltaLine(type, delta, known.revision)
+  /** A packed object would have to be unpacked and scanned for each event, and its state before too. */
+  #isLight(entry: Entry): boolean {
+    return this.isRaw && this.accepted.light === true && !entry.isPacked
+  }
+
+  /** Which members a light object has besides its metadata; undefined: all. */
+  get #only(): readonly string[] | undefined {
+    return this.accepted.heads === true ? [] : undefined
+  }
+
+  #lightEvent(type: EventType, { members }: Entry, known: Entry | undefined): Uint8Array {
+    if (known !== undefined && !known.isPacked) {
+      const delta = deltaOf(known.members, members, this.#only)
+      if (delta !== undefined) return deltaLine(type, delta, known.revision)
+    }
+    return eventLine(type, excerptOf(members, this.#only))
   }
 
   #object(entry: Entry): ApiObject {

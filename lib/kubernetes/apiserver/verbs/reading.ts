@@ -50,6 +50,8 @@ export function listReply(registry: Registry, shown: Presentation, { entries, me
 
 const none = new Uint8Array(0)
 
-/** How lists are shown. The audit log reads JSON. */
+/** How lists are shown. The audit log reads JSON, and whole objects. */
 export const listPresentation = ({ resource, accepted, protobuf, audited }: Call): Presentation =>
-  new Presentation(resource, accepted, audited?.wants('RequestResponse') ? undefined : protobuf)
+  audited?.wants('RequestResponse')
+    ? new Presentation(resource, { ...accepted, light: false })
+    : new Presentation(resource, accepted, protobuf)

@@ -14,7 +14,7 @@ import {
 import type { Call } from '../request/call.js'
 import type { Presentation } from '../request/presentation.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
-import type { Indexed } from '../storage/watch-cache/key-index.js'
+import type { Indexed } from '../storage/watch-cache/entry-index.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 
 export interface Selection {
@@ -69,14 +69,22 @@ export function isSelected({ labels, fields }: Selection, presentation: Presenta
 export const indexedFields: readonly string[] = ['spec.nodeName']
 
 /** A value of a field or label that all selected objects have, and by which an index finds them. */
-function equalityOf({ prefix, labels, fields }: Selection, { resource }: Presentation): { by: Indexed; value: string } | undefined {
+interface Equality {
+  readonly by: Indexed
+  readonly value: string
+  /** The selection asks for nothing else. */
+  readonly isAll: boolean
+}
+
+function equalityOf({ prefix, labels, fields, tied }: Selection, { resource }: Presentation): Equality | undefined {
   if (resource.convert !== undefined) return undefined // Indexes know objects as they are stored.
+  const isAll = !tied && (labels?.requirements.length ?? 0) + (fields?.requirements.length ?? 0) === 1
   for (const name of indexedFields) {
     const value = fields && exactField(fields, name)
-    if (value !== undefined) return { by: { prefix, of: 'field', name }, value }
+    if (value !== undefined) return { by: { prefix, of: 'field', name }, value, isAll }
   }
   const label = labels?.requirements.find(({ operator, values }) => equalities.includes(operator) && values.length === 1)
-  return label && { by: { prefix, of: 'label', name: label.key }, value: label.values[0] as string }
+  return label && { by: { prefix, of: 'label', name: label.key }, value: label.values[0] as string, isAll }
 }
 
 const equalities: readonly string[] = ['=', '==', 'in']
@@ -95,13 +103,14 @@ export function* readSelectables(cacher: Cacher, selection: Selection, presentat
     const until = format.readBytes + readBytesMax
     const read = (entry: Entry): boolean => {
       if (equality?.by.of === 'field') entry.field(equality.by.name)
-      isSelected(selection, presentation, entry)
+      else if (labels !== undefined) void entry.labels
+      if (equality?.isAll !== true) isSelected(selection, presentation, entry)
       from = entry.key
       return format.readBytes < until
     }
     // What an index has to catch up with is bounded by the history, and only fields that it does not go by can take a parse.
     if (equality === undefined || !cacher.hasIndex(equality.by)) cacher.visit(prefix, from, read)
-    else if (fields !== undefined) cacher.visitWith(equality.by, equality.value, from, read)
+    else if (fields !== undefined && !equality.isAll) cacher.visitWith(equality.by, equality.value, from, read)
     if (format.readBytes < until) return
   }
 }
@@ -112,7 +121,7 @@ export function visitSelected(
   selection: Selection,
   presentation: Presentation,
   from: string,
-  visit: (entry: Entry) => boolean | undefined | void
+  visit: (entry: Entry) => boolean | undefined
 ): void {
   const name = selection.fields && exactField(selection.fields, 'metadata.name')
   if (name !== undefined && (selection.prefix !== cacher.prefix || !presentation.resource.kind.namespaced)) {
@@ -126,5 +135,5 @@ export function visitSelected(
   }
   const equality = name === undefined ? equalityOf(selection, presentation) : undefined
   if (equality === undefined) cacher.visit(selection.prefix, from, visitListed)
-  else cacher.visitWith(equality.by, equality.value, from, visitListed)
+  else cacher.visitWith(equality.by, equality.value, from, equality.isAll ? visit : visitListed)
 }

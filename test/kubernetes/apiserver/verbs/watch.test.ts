@@ -132,14 +132,18 @@ t.test('informers are told what has changed, and all of an object that is new to
   const { body } = await cluster.post(configMaps, configMap('a', { color: 'red' }, { same: '1' }))
   const path = `${configMaps}?watch=1&resourceVersion=${body.metadata.resourceVersion}`
   const open = () => [
-    cluster.watch(path, { deltas: true }),
-    cluster.watch(path, { deltas: true, heads: true }),
-    cluster.watch(`${path}&labelSelector=color%3Dblue`, { deltas: true })
+    cluster.watch(path, { light: true }),
+    cluster.watch(path, { light: true, heads: true }),
+    cluster.watch(`${path}&labelSelector=color%3Dblue`, { light: true })
   ]
   const live = open()
   await cluster.settle()
   for (const patch of [{ data: { more: '2' } }, { metadata: { labels: { color: 'blue' } } }, { data: { same: null } }])
     await cluster.patch(`${configMaps}/a`, 'merge-patch+json', patch)
+  const list = async (heads: boolean) => (await cluster.request({ method: 'GET', path: configMaps, light: true, heads })).body.items[0]
+  const [whole, head] = [await list(false), await list(true)]
+  t.strictSame([whole.data, whole.metadata.managedFields], [{ more: '2' }, undefined], 'and their lists have no managedFields')
+  t.strictSame(head, { kind: 'ConfigMap', apiVersion: 'v1', metadata: whole.metadata })
   await cluster.remove(`${configMaps}/a`)
   const told = ({ events }: Watching) => events.map(event => [event.type, 'since' in event, event.object.data])
   for (const [all, heads, blue] of [live, open()] as [Watching, Watching, Watching][]) {

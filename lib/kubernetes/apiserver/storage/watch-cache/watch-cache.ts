@@ -11,7 +11,7 @@ import type { StoreEvent, StoreKeyValue, StoreWatchBatch } from '../../../../sto
 import type { Kind } from '../../../kinds/index.js'
 import { type Catalogue, prefixOf, type Resource, registryRoot } from '../../resources/catalogue.js'
 import { type Entry, EntryFormat } from './entry.js'
-import { type Indexed, KeyIndex } from './key-index.js'
+import { EntryIndex, type Indexed } from './entry-index.js'
 
 const BTree = sortedBtree.default
 type Tree = InstanceType<typeof BTree<string, Entry>>
@@ -48,8 +48,11 @@ export class Cacher {
   #history: (CacheEvent | undefined)[] = []
   #first = 0
   #historyBytes = 0
-  /** The one used last comes last. */
-  #indexes: KeyIndex[] = []
+  /**
+   * The one used last comes last. Writes do nothing for an index: it catches up from the history when it is used, and is dropped when the history
+   * no longer reaches back to it.
+   */
+  #indexes: EntryIndex[] = []
 
   constructor(kind: Kind, format = new EntryFormat(kind)) {
     this.prefix = prefixOf(kind)
@@ -78,23 +81,18 @@ export class Cacher {
 
   /** As `visit`, but only those that have that value of a label or field. The first call for a label or field looks at all under the prefix. */
   visitWith(by: Indexed, value: string, from: string, visit: (entry: Entry) => boolean | undefined): void {
-    const known = this.#indexBy(by)
-    const index = known ?? new KeyIndex(by)
+    const known = this.#indexes.find(index => index.isBy(by))
+    const index = known ?? new EntryIndex(by)
     if (known === undefined) this.visit(by.prefix, '', entry => void index.add(entry))
     else for (const event of this.eventsSince(known.revision) ?? []) index.apply(event)
     index.revision = this.lastRevision
-    this.#indexes = [...this.#indexes.filter(other => other !== index && other.revision >= this.since), index].slice(-indexesMax)
-    for (const key of index.keys(value, from)) if (visit(this.#entries.get(key) as Entry) === false) return
+    this.#indexes = [...this.#indexes.filter(other => other !== index), index].slice(-indexesMax)
+    index.visit(value, from, visit)
   }
 
   /** Whether `visitWith` need not look at all. */
   hasIndex(by: Indexed): boolean {
-    return this.#indexBy(by) !== undefined
-  }
-
-  /** Writes do nothing for an index: it catches up from the history when it is used, as long as that reaches back far enough. */
-  #indexBy(by: Indexed): KeyIndex | undefined {
-    return this.#indexes.find(index => index.isBy(by) && index.revision >= this.since)
+    return this.#indexes.some(index => index.isBy(by))
   }
 
   count(prefix: string, from: string): number {
@@ -128,7 +126,7 @@ export class Cacher {
   }
 
   load(kvs: Iterable<StoredObject>): void {
-    this.#indexes.length = 0
+    this.#indexes = []
     for (const { key, value, modRevision } of kvs) {
       const entry = this.format.decode(key, value, modRevision)
       if (entry !== undefined) this.#put(key, entry.settle())
@@ -178,6 +176,7 @@ export class Cacher {
       this.#historyBytes -= oldest.entry.keptBytes
       this.since = oldest.revision
     }
+    while (this.#indexes.length > 0 && (this.#indexes[0] as EntryIndex).revision < this.since) this.#indexes.shift()
     if (this.#first > Math.min(historyEventsMax, this.#history.length / 2)) {
       this.#history = this.#history.slice(this.#first)
       this.#first = 0

@@ -1,4 +1,4 @@
-// KeyIndex: the keys of the objects under one prefix, by their value of one label or field, in the order of the keys.
+// EntryIndex: the objects under one prefix, by their value of one label or field, in the order of their keys.
 
 import { addTo, firstPlace } from '../../../../runtime/std/index.js'
 import type { Entry } from './entry.js'
@@ -9,11 +9,11 @@ export interface Indexed {
   readonly name: string
 }
 
-export class KeyIndex {
+export class EntryIndex {
   /** It shows the objects as they were then. */
   revision = 0
   readonly #by: Indexed
-  readonly #keys = new Map<string, string[]>()
+  readonly #entries = new Map<string, Entry[]>()
 
   constructor(by: Indexed) {
     this.#by = by
@@ -23,16 +23,16 @@ export class KeyIndex {
     return this.#by.prefix === prefix && this.#by.of === of && this.#by.name === name
   }
 
-  /** From that key on. */
-  keys(value: string, from: string): readonly string[] {
-    const keys = this.#keys.get(value) ?? []
-    return keys.slice(placeOf(keys, from))
+  /** From that key on, until `visit` returns false. */
+  visit(value: string, from: string, visit: (entry: Entry) => boolean | undefined): void {
+    const entries = this.#entries.get(value) ?? []
+    for (let at = placeOf(entries, from); at < entries.length; at++) if (visit(entries[at] as Entry) === false) return
   }
 
   /** To fill it: in the order of the keys. */
   add(entry: Entry): void {
     const value = this.#valueOf(entry)
-    if (value !== undefined) addTo(this.#keys, value, entry.key)
+    if (value !== undefined) addTo(this.#entries, value, entry)
   }
 
   apply({ type, entry, prev }: { readonly type: string; readonly entry: Entry; readonly prev: Entry | undefined }): void {
@@ -40,16 +40,15 @@ export class KeyIndex {
     if (!key.startsWith(this.#by.prefix)) return
     const old = prev && this.#valueOf(prev)
     const value = type === 'DELETED' ? undefined : this.#valueOf(entry)
-    if (value === old) return
-    if (old !== undefined) {
-      const keys = this.#keys.get(old) as string[]
-      keys.splice(placeOf(keys, key), 1)
-      if (keys.length === 0) this.#keys.delete(old)
+    if (old !== undefined && old !== value) {
+      const entries = this.#entries.get(old) as Entry[]
+      entries.splice(placeOf(entries, key), 1)
+      if (entries.length === 0) this.#entries.delete(old)
     }
     if (value === undefined) return
-    const keys = this.#keys.get(value) ?? []
-    keys.splice(placeOf(keys, key), 0, key)
-    this.#keys.set(value, keys)
+    const entries = this.#entries.get(value) ?? []
+    entries.splice(placeOf(entries, key), old === value ? 1 : 0, entry)
+    this.#entries.set(value, entries)
   }
 
   #valueOf(entry: Entry): string | undefined {
@@ -60,5 +59,5 @@ export class KeyIndex {
   }
 }
 
-/** Of the first key that is not before that one. */
-const placeOf = (keys: readonly string[], key: string): number => firstPlace(keys.length, at => (keys[at] as string) >= key)
+/** Of the first whose key is not before that one. */
+const placeOf = (entries: readonly Entry[], key: string): number => firstPlace(entries.length, at => (entries[at] as Entry).key >= key)
