@@ -28,6 +28,7 @@ import {
   intersection,
   isEmptySet,
   merge,
+  ordered,
   prune,
   without
 } from './structured-merge/index.js'
@@ -79,7 +80,7 @@ export function applyConfiguration(
   pruned?: Configuration
 ): Application {
   const fields = fieldsStated(stated, typed, applier.reset)
-  const mine = entryOf(applier, 'Apply', owned(fields))
+  const mine = entryOf(applier, 'Apply', ordered(owned(fields)))
   const ours = isEmptySet(mine.fieldsV1 ?? {}) ? [] : [mine]
   if (live === undefined) return { object: stated, entries: ours, conflicts: [] }
 
@@ -123,6 +124,6 @@ const entriesOf = (live: ApiObject, applier: FieldManager, typed: TypedBy): Mana
 /** The fields of an earlier configuration that the live object still has as they were stated. */
 export function statedFields(stated: Configuration, live: ApiObject, { schemaName, schemas }: TypedBy): FieldSet {
   const schema = { ref: schemaName }
-  const { added, modified, removed } = compare(stated, withoutEntries(live), schema, schemas)
-  return [added, modified, removed].reduce(difference, fieldsOf(stated, schema, schemas))
+  const { changed, removed } = compare(stated, withoutEntries(live), schema, schemas)
+  return [changed, removed].reduce(difference, fieldsOf(stated, schema, schemas))
 }

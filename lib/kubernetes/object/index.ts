@@ -69,6 +69,7 @@ export {
   objectKey,
   semanticEqual,
   setOwn,
+  shallowCopy,
   validateAnnotations,
   validateMetadata,
   validateMetadataUpdate,
@@ -87,7 +88,7 @@ export { difference, type FieldSet, hasPath, intersection, isEmptySet, pathTexts
 export * from './table.js'
 export { zoneOffsetMinutes } from './time-zone.js'
 export { formatMicroTime, formatTime, parseTime } from './timestamp.js'
-export { faultsInOrder, findDuplicateFields } from './validate-duplicates.js'
+export { faultsInOrder, findDuplicateFields, mayHaveDuplicates } from './validate-duplicates.js'
 export {
   createValidators,
   decodeErrorText,

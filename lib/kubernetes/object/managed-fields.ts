@@ -8,7 +8,17 @@ import { addFault, at, child, type FieldError, invalid, tooLong } from './field.
 import { deepEqual } from './meta.js'
 import { byteLength } from './names.js'
 import type { Schemas } from './schema.js'
-import { compare, difference, type FieldSet, isEmptySet, ordered, readFieldSet, union, without } from './structured-merge/index.js'
+import {
+  type Comparison,
+  compare,
+  difference,
+  emptySet,
+  type FieldSet,
+  isEmptySet,
+  ordered,
+  readFieldSet,
+  union
+} from './structured-merge/index.js'
 
 export interface FieldManager {
   readonly manager: string
@@ -41,15 +51,16 @@ export function updateManagedFields(
   entries: ManagedFieldsEntry[] = old?.metadata.managedFields ?? []
 ): ManagedFieldsEntry[] {
   if (entries.length === 0) return old === undefined ? firstEntries(object, manager, typed) : entries
-  const { changed, gone } = changesOf(old === undefined ? {} : withoutEntries(old), withoutEntries(object), typed, manager.reset)
+  const { changed, gone } = changesOf(old ?? {}, object, typed, manager.reset)
   if (isEmptySet(gone)) return entries
-  const left = entries.flatMap(entry => (entry.apiVersion === manager.apiVersion ? lessened(entry, gone) : [entry]))
   const gained = owned(changed)
-  if (isEmptySet(gained)) return left
+  const left = (entry: ManagedFieldsEntry) => (entry.apiVersion === manager.apiVersion ? lessened(entry, gone) : [entry])
+  if (isEmptySet(gained)) return entries.flatMap(left)
   const made = entryOf(manager, 'Update', gained)
-  const mine = left.find(entry => isSameManager(entry, made))
-  if (mine !== undefined) made.fieldsV1 = ordered(union(mine.fieldsV1 ?? {}, gained))
-  return sorted(capped([...left.filter(entry => entry !== mine), made]))
+  const mine = entries.find(entry => isSameManager(entry, made))
+  // It does not lose what it gains, so one that writes the same fields again keeps its very set.
+  if (mine !== undefined) made.fieldsV1 = ordered(union(difference(mine.fieldsV1 ?? emptySet, difference(gone, gained)), gained))
+  return sorted(capped([...entries.filter(entry => entry !== mine).flatMap(left), made]))
 }
 
 export interface Changes {
@@ -59,48 +70,51 @@ export interface Changes {
   readonly gone: FieldSet
 }
 
-type Fields = Record<string, unknown>
-
-/** Of two states in one version. `reset`: fields that do not count. */
-export function changesOf(before: Fields, after: Fields, { schemas, schemaName }: TypedBy, reset: FieldSet = {}): Changes {
-  const { added, modified, removed } = compare(writable(before, reset), writable(after, reset), schemas.get(schemaName) ?? {}, schemas)
-  const changed = without(union(added, modified), reset)
-  return { changed, gone: union(changed, without(removed, reset)) }
+/** Of two states in one version. `reset`: fields that do not count. Neither do the entries themselves. */
+export function changesOf(before: object, after: object, typed: TypedBy, reset = emptySet): Changes {
+  const { changed, removed } = compared(before, after, typed, skippedWith(reset).ofUpdate)
+  return { changed, gone: union(changed, removed) }
 }
 
-/** A whole spec or status that does not count is not even compared. */
-function writable(object: Fields, reset: FieldSet): Fields {
-  let rest = object
-  for (const name of ['spec', 'status']) {
-    const below = reset[`f:${name}`]
-    if (below !== undefined && isEmptySet(below) && object[name] !== undefined) rest = { ...rest, [name]: undefined }
-  }
-  return rest
-}
+const compared = (before: object, after: object, { schemas, schemaName }: TypedBy, skipped: FieldSet): Comparison =>
+  compare(before as Record<string, unknown>, after as Record<string, unknown>, schemas.get(schemaName) ?? {}, schemas, skipped)
 
 /** Most writes of a new object: all that it has is its creator's. */
 function firstEntries(object: ApiObject, manager: FieldManager, typed: TypedBy): ManagedFieldsEntry[] {
   // What Go writes as null or empty in any case was there before, and is changed.
-  const gained = owned(changesOf({}, withoutEntries(object), typed, manager.reset).changed)
+  const gained = owned(compared({}, object, typed, skippedWith(manager.reset ?? emptySet).ofCreation).changed)
   return isEmptySet(gained) ? [] : [entryOf(manager, 'Update', gained)]
+}
+
+/** Fields that are not even compared. */
+interface Skipped {
+  readonly ofUpdate: FieldSet
+  readonly ofCreation: FieldSet
+}
+
+const skipped = new WeakMap<FieldSet, Skipped>() // By what is reset, which is a constant of each kind.
+
+function skippedWith(reset: FieldSet): Skipped {
+  let known = skipped.get(reset)
+  if (known === undefined) {
+    known = { ofUpdate: union(reset, { 'f:metadata': { 'f:managedFields': {} } }), ofCreation: union(reset, identity) }
+    skipped.set(reset, known)
+  }
+  return known
 }
 
 /** The entry without those fields; none if it has no others. */
 export function lessened(entry: ManagedFieldsEntry, gone: FieldSet): ManagedFieldsEntry[] {
-  const fieldsV1 = difference(entry.fieldsV1 ?? {}, gone)
-  return isEmptySet(fieldsV1) ? [] : [{ ...entry, fieldsV1 }]
+  const fieldsV1 = difference(entry.fieldsV1 ?? emptySet, gone)
+  return isEmptySet(fieldsV1) ? [] : [fieldsV1 === entry.fieldsV1 ? entry : { ...entry, fieldsV1 }]
 }
 
+/** `fieldsV1` has to be ordered. */
 export function entryOf(manager: FieldManager, operation: 'Apply' | 'Update', fieldsV1: FieldSet): ManagedFieldsEntry {
-  return {
-    manager: manager.manager,
-    operation,
-    apiVersion: manager.apiVersion,
-    time: manager.time,
-    fieldsType: 'FieldsV1',
-    fieldsV1: ordered(fieldsV1),
-    ...(manager.subresource === undefined || manager.subresource === '' ? {} : { subresource: manager.subresource })
-  }
+  const { apiVersion, time, subresource } = manager
+  const entry: ManagedFieldsEntry = { manager: manager.manager, operation, apiVersion, time, fieldsType: 'FieldsV1', fieldsV1 }
+  if (subresource !== undefined && subresource !== '') entry.subresource = subresource
+  return entry
 }
 
 /** An applier is the same in whatever version it speaks. */
@@ -110,7 +124,7 @@ export const isSameManager = (a: ManagedFieldsEntry, b: ManagedFieldsEntry): boo
   (a.subresource ?? '') === (b.subresource ?? '') &&
   (a.operation === 'Apply' || a.apiVersion === b.apiVersion)
 
-/** The entries themselves are nobody's, and often longer than the rest: they are not even looked at. */
+/** The entries themselves are nobody's. */
 export function withoutEntries(object: ApiObject): Record<string, unknown> {
   if (object.metadata.managedFields === undefined) return object as unknown as Record<string, unknown>
   const { managedFields: _entries, ...metadata } = object.metadata
@@ -123,7 +137,8 @@ const unownedMetadata: FieldSet = Object.fromEntries(
     name => [`f:${name}`, {}]
   )
 )
-const unowned: FieldSet = { 'f:apiVersion': {}, 'f:kind': {}, 'f:metadata': { '.': {}, ...unownedMetadata } }
+const identity: FieldSet = { 'f:apiVersion': {}, 'f:kind': {}, 'f:metadata': unownedMetadata }
+const unowned = union(identity, { 'f:metadata': {} })
 
 /** Those of the fields that can have an owner. */
 export const owned = (fields: FieldSet): FieldSet => difference(fields, unowned)
@@ -142,6 +157,7 @@ const byText = (a = '', b = ''): number => (a === b ? 0 : a < b ? -1 : 1)
 
 /** The oldest updates beyond the limit become one entry for each version. */
 function capped(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
+  if (entries.length <= updateManagersMax) return entries
   const updates = entries.filter(entry => entry.operation === 'Update')
   let excess = updates.length - updateManagersMax
   if (excess <= 0) return entries
@@ -155,7 +171,7 @@ function capped(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
       apiVersion,
       first === undefined
         ? entry
-        : entryOf({ manager: 'ancient-changes', apiVersion, time }, 'Update', union(first.fieldsV1 ?? {}, fieldsV1))
+        : entryOf({ manager: 'ancient-changes', apiVersion, time }, 'Update', ordered(union(first.fieldsV1 ?? {}, fieldsV1)))
     )
     merged.add(entry)
     if (first !== undefined) excess--

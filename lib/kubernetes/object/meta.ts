@@ -39,7 +39,17 @@ export function cloneJson<T>(value: T): T {
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(cloneJson) as T
   const copy: Record<string, unknown> = {}
-  for (const name of Object.keys(value)) setOwn(copy, name, cloneJson((value as Record<string, unknown>)[name]))
+  for (const name in value) {
+    const part = value[name]
+    setOwn(copy, name, typeof part === 'object' ? cloneJson(part) : part)
+  }
+  return copy as T
+}
+
+/** As `{ ...value }`, whose result V8 gives a shape of its own as soon as a property is added: that takes ten times as long. */
+export function shallowCopy<T extends object>(value: T): T {
+  const copy: Record<string, unknown> = {}
+  for (const name in value) setOwn(copy, name, value[name])
   return copy as T
 }
 

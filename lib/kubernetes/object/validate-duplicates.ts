@@ -11,7 +11,29 @@ const duplicatesMax = 100
 const stepsMax = 1_000_000
 /** The characters of a name that cost as much as a step. */
 const stepCharacters = 32
-const quoteMark = 0x22
+const [space, quoteMark, backslash] = [0x20, 0x22, 0x5c]
+
+/** False: the text has no more names than the `value` just parsed from it, so none occurs again. This costs a tenth of a search. */
+export const mayHaveDuplicates = (text: string, value: unknown): boolean => namesAtMost(text) > namesIn(value)
+
+/** Each name has a colon after its closing quote, or after white space. So may a few texts have. */
+function namesAtMost(text: string): number {
+  let count = 0
+  for (let at = text.indexOf(':'); at >= 0; at = text.indexOf(':', at + 1)) {
+    const before = text.charCodeAt(at - 1)
+    const isEscaped = text.charCodeAt(at - 2) === backslash && text.charCodeAt(at - 3) !== backslash
+    if (before <= space || (before === quoteMark && !isEscaped)) count++
+  }
+  return count
+}
+
+function namesIn(value: unknown): number {
+  if (typeof value !== 'object' || value === null) return 0
+  let count = 0
+  if (Array.isArray(value)) for (let index = 0; index < value.length; index++) count += namesIn(value[index])
+  else for (const name in value) count += 1 + namesIn((value as Record<string, unknown>)[name])
+  return count
+}
 
 /** Paths of the names that occur again, each once, in the order of their second occurrence. */
 export const findDuplicateFields = (text: string): string[] => {

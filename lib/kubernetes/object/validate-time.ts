@@ -65,7 +65,12 @@ interface Fields {
   readonly second: number
 }
 
-const number = (text: string, start: number, end: number): number => Number(text.slice(start, end))
+/** Of digits. */
+function number(text: string, start: number, end: number): number {
+  let value = 0
+  for (let at = start; at < end; at++) value = value * 10 + text.charCodeAt(at) - 0x30
+  return value
+}
 
 const fieldsOf = (text: string): Fields => ({
   month: number(text, 5, 7),

@@ -4,14 +4,15 @@
 // So objects are stored with their zeros, and go to clients as they are stored. To Go's decoder a null is the same as nothing, and so it is
 // here: whoever reads an object takes the nulls out, and no other code meets one.
 
+import { shallowCopy } from './meta.js'
 import type { Schema, Schemas } from './schema.js'
 
 type Struct = Record<string, unknown>
 
 /** What there is to fill in of one model. Fields below which there is nothing are not visited. */
 interface Plan {
-  readonly zeros: readonly (readonly [name: string, zero: unknown])[]
-  readonly parts: readonly { readonly name: string; readonly plan: Plan; readonly isMap: boolean }[]
+  readonly zeros: readonly { readonly name: string; readonly zero: unknown }[]
+  readonly parts: ReadonlyMap<string, { readonly plan: Plan; readonly isMap: boolean }>
 }
 
 /** The object with the zeros of its model; it is not changed, and shares the parts that lack none. Custom kinds have no zeros. */
@@ -53,10 +54,12 @@ function planOf(schemas: Schemas, model: string): Plan | undefined {
   const parts = Object.entries(schema.properties ?? {}).flatMap(([name, { ref, items, additionalProperties }]) => {
     const inner = ref ?? items?.ref ?? additionalProperties?.ref
     const plan = inner === undefined ? undefined : planOf(schemas, inner)
-    return plan === undefined ? [] : [{ name, plan, isMap: additionalProperties !== undefined }]
+    return plan === undefined ? [] : [[name, { plan, isMap: additionalProperties !== undefined }] as const]
   })
-  const zeros = Object.entries(schema.zeros ?? {}).sort(([, a], [, b]) => Number(a === null) - Number(b === null))
-  if (zeros.length + parts.length > 0) plans.set(schema, { zeros, parts })
+  const zeros = Object.entries(schema.zeros ?? {})
+    .map(([name, zero]) => ({ name, zero }))
+    .sort((a, b) => Number(a.zero === null) - Number(b.zero === null))
+  if (zeros.length + parts.length > 0) plans.set(schema, { zeros, parts: new Map(parts) })
   return plans.get(schema)
 }
 
@@ -72,17 +75,21 @@ function filled(value: object, plan: Plan, writesNulls: boolean): object {
     return items ?? value
   }
   let struct = value as Struct
-  for (const [name, zero] of plan.zeros) {
-    if (struct[name] !== undefined || (zero === null && !writesNulls)) continue
-    if (struct === value) struct = { ...struct }
+  for (let index = 0; index < plan.zeros.length; index++) {
+    const { name, zero } = plan.zeros[index] as Plan['zeros'][number]
+    if ((zero === null && !writesNulls) || struct[name] !== undefined) continue
+    if (struct === value) struct = shallowCopy(struct)
     struct[name] = typeof zero === 'object' && zero !== null ? {} : zero
   }
-  for (const { name, plan: inner, isMap } of plan.parts) {
+  if (plan.parts.size === 0) return struct
+  // By the fields that it has: a volume has one of thirty.
+  for (const name in struct) {
     const part = struct[name]
-    if (typeof part !== 'object' || part === null) continue
-    const whole = isMap ? filledMap(part, inner, writesNulls) : filled(part, inner, writesNulls)
+    const inner = typeof part === 'object' && part !== null ? plan.parts.get(name) : undefined
+    if (inner === undefined) continue
+    const whole = (inner.isMap ? filledMap : filled)(part as object, inner.plan, writesNulls)
     if (whole === part) continue
-    if (struct === value) struct = { ...struct }
+    if (struct === value) struct = shallowCopy(struct)
     struct[name] = whole
   }
   return struct

@@ -233,7 +233,7 @@ t.test('promises', async () => {
   fc.assert(
     fc.property(mine, yours, (a, b) => {
       const difference = compare(together(['one', a], ['two', b]), together(['two', b], ['one', a]), root, schemas)
-      assert.deepEqual(difference, { added: {}, modified: {}, removed: {} }, 'who shares no field may come in any order')
+      assert.deepEqual(difference, { changed: {}, removed: {} }, 'who shares no field may come in any order')
     }),
     parameters
   )

@@ -11,6 +11,7 @@ import {
   field,
   findDuplicateFields,
   isMap,
+  mayHaveDuplicates,
   parseJson,
   type StatusError,
   strictErrorText,
@@ -79,12 +80,14 @@ export type TextFaults = (unknown: readonly string[], isCustom: boolean) => read
 const unknownTexts: TextFaults = unknown => unknown.map(unknownFieldText)
 
 /** What has a Go type is read once, so its faults are told as they come; all else is looked at twice. */
-const jsonFaults =
-  (text: string): TextFaults =>
-  (unknown, isCustom) => {
+function jsonFaults(text: string, value: unknown): TextFaults {
+  const mayRepeat = mayHaveDuplicates(text, value) // Now, before the value is changed.
+  return (unknown, isCustom) => {
+    if (!mayRepeat && unknown.length === 0) return unknown
     if (isCustom) return [...findDuplicateFields(text).map(duplicateFieldText), ...unknown.map(unknownFieldText)]
     return faultsInOrder(text, unknown).map(({ path, isUnknown }) => (isUnknown ? unknownFieldText(path) : duplicateFieldText(path)))
   }
+}
 
 /** The text of a body as plain data. */
 export function parseBody(body: Uint8Array, contentType: string | undefined, expectedKind: string): ParsedBody {
@@ -96,7 +99,8 @@ export function parseBody(body: Uint8Array, contentType: string | undefined, exp
     }
     const text = textIn('utf-8', body)
     if (text.startsWith('\ufeff')) throw new Error('it begins with a byte-order mark, which JSON has not')
-    return { value: parseJson(text), faults: jsonFaults(text) }
+    const value = parseJson(text)
+    return { value, faults: jsonFaults(text, value) }
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error)
     throw unrecognized(expectedKind, `${isYaml ? '' : "couldn't get version/kind; json parse error: "}${why} (${summary(body)})`)
@@ -138,7 +142,8 @@ function notRecordText(value: unknown): string {
 /** What an object says that it is, is read before all else of it. What has no type of its own must say it (unstructuredJSONScheme). */
 function checkNamed(value: unknown, { kind: expectedKind, isCustom }: Expected, body: Uint8Array): void {
   if (!isMap(value)) throw unrecognized(expectedKind, `${notRecordText(value)} (${summary(body)})`)
-  for (const [name, given] of Object.entries(value)) {
+  for (const name in value) {
+    const given = value[name]
     if ((name !== 'apiVersion' && name !== 'kind') || typeof given === 'string' || given === null) continue
     const what = Array.isArray(given) ? 'array' : typeof given === 'boolean' ? 'bool' : typeof given
     const why = `couldn't get version/kind; json parse error: json: cannot unmarshal ${what} into Go struct field .${name} of type string`

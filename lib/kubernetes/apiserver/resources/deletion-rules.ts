@@ -8,10 +8,10 @@ import type { Ending } from '../../kinds/index.js'
 import { type ApiObject, type DeleteOptions, errors, formatTime, parseTime } from '../../object/index.js'
 import type { Resource } from './catalogue.js'
 
-/** `shown`: its last state, as the client is to see it. */
+/** `shown`: its last state, as the client is to see it; undefined if the client is shown none. */
 export type Outcome =
   | { readonly kind: 'store'; readonly object: ApiObject }
-  | { readonly kind: 'remove'; readonly shown: ApiObject }
+  | { readonly kind: 'remove'; readonly shown: ApiObject | undefined }
   | { readonly kind: 'keep' }
 
 const orphan = 'orphan'
@@ -29,7 +29,7 @@ export function decideDeletion(resource: Resource, options: DeleteOptions, objec
   const grace = graceOf(resource, options.gracePeriodSeconds, object, nowMs)
   if (grace === 'pending') return { kind: 'keep' } // Nor can finalizers be changed by then.
   setFinalizers(resource, object, options)
-  if ((meta.finalizers ?? []).length === 0 && grace === 'none') return { kind: 'remove', shown: object }
+  if ((meta.finalizers ?? []).length === 0 && grace === 'none') return { kind: 'remove', shown: resource.kind.answersDeleted && object }
   if (grace === 'none') mark(object, nowMs)
   return { kind: 'store', object }
 }

@@ -72,10 +72,12 @@ export function* change(
     const object = decision.kind === 'keep' ? undefined : decision.kind === 'store' ? decision.object : decision.shown
     if (isTight) delete object?.metadata.managedFields
     const next = object && cacher.format.encode(yield* storedAs(registry, resource, object))
-    const shown = next === undefined ? entry : cacher.format.decode(key, next, entry.revision)
-    if (shown === undefined) throw errors.internalError('the object to be written is none of its kind')
-    if (object !== undefined) learn(resource, shown, object)
-    if (decision.kind !== 'remove' && same(entry, shown) && !(next !== undefined && isStale(registry, entry))) {
+    const { revision } = entry
+    const shownAt = (at: number): Entry =>
+      object === undefined || next === undefined ? (entry as Entry) : entryWritten(call, key, object, next, at)
+    const isSame =
+      next === undefined || (!isStale(registry, entry) && cacher.format.isAsLong(entry, next) && same(entry, shownAt(revision)))
+    if (decision.kind !== 'remove' && isSame) {
       if (confirmed) return { entry, removed: false }
       const now: Entry | undefined = yield* readEntry(registry, call, key)
       if (now?.revision === entry.revision) return { entry, removed: false }
@@ -84,10 +86,10 @@ export function* change(
       continue
     }
     const removed = decision.kind === 'remove'
-    if (dryRun) return { entry: shown, removed }
+    if (dryRun) return { entry: shownAt(revision), removed }
     const { txnParts } = decision
-    const written = yield* write(registry, call, { key, expected: entry.revision, value: removed ? undefined : next, txnParts })
-    if (written.ok) return { entry: shown.at(written.revision), removed }
+    const written = yield* write(registry, call, { key, expected: revision, value: removed ? undefined : next, txnParts })
+    if (written.ok) return { entry: shownAt(written.revision), removed }
     if (isTooLarge(call, written, object)) {
       isTight = true
       continue
@@ -98,6 +100,14 @@ export function* change(
     confirmed = true
   }
   throw errors.conflict(resource.groupResource, call.target.name)
+}
+
+/** What clients are shown of an `object` that is stored in these bytes. */
+function entryWritten({ resource, cacher }: Call, key: string, object: ApiObject, stored: Uint8Array, revision: number): Entry {
+  const entry = cacher.format.decode(key, stored, revision)
+  if (entry === undefined) throw errors.internalError('the object to be written is none of its kind')
+  learn(resource, entry, object)
+  return entry
 }
 
 /** The state of one key as the store has it now. */
@@ -115,7 +125,6 @@ const isStale = ({ transformer }: Registry, { key, writtenAs }: Entry): boolean 
 
 /** The same but for the order of members, which clients choose. That moves bytes and changes none: where their sums differ, nobody needs to read them. */
 function same(a: Entry, b: Entry): boolean {
-  if (a === b) return true
   const { bytes } = a // Of a large object they are made anew each time.
   const { bytes: others } = b
   if (bytes.length !== others.length) return false

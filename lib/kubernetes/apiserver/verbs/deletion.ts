@@ -19,7 +19,7 @@ export function* remove(registry: Registry, call: Call): Flow<Reply> {
   const changed = yield* removeOne(registry, call, options)
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
   if (changed.removed && resource.kind.answersDeleted !== true) {
-    return statusReply(errors.success(resource.groupResource, target.name, changed.entry.object().metadata.uid), 200)
+    return statusReply(errors.success(resource.groupResource, target.name, changed.entry.field('metadata.uid')), 200)
   }
   const accepted = !changed.removed && options.orphanDependents === false
   return entryReply(registry, call, changed.entry, accepted ? 202 : 200)

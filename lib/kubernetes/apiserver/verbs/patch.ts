@@ -17,6 +17,7 @@ import {
   findDuplicateFields,
   goText,
   type Json,
+  mayHaveDuplicates,
   type PatchResult,
   parseJson,
   type StatusError,
@@ -152,7 +153,7 @@ function readPatch(body: Uint8Array, type: string, validation: FieldValidation):
     throw refusal(`json: cannot unmarshal ${jsonType(value)} into Go value of type ${target}`)
   }
   if (validation === 'Ignore') return { value, faults: [] }
-  const duplicates = findDuplicateFields(text).map(duplicateFieldText)
+  const duplicates = mayHaveDuplicates(text, value) ? findDuplicateFields(text).map(duplicateFieldText) : []
   if (!Array.isArray(value)) return { value, faults: duplicates }
   return { value, faults: [...duplicates, ...value.flatMap(unknownMembers)].map(fault => `json patch ${fault}`) }
 }

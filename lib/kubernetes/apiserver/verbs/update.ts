@@ -2,7 +2,17 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforeStatusUpdate, beforeUpdate, type Part, warningsOf } from '../../kinds/index.js'
-import { type ApiObject, carryOverMetadata, cloneJson, errors, type FieldError, field, keepTimes, StatusError } from '../../object/index.js'
+import {
+  type ApiObject,
+  carryOverMetadata,
+  cloneJson,
+  errors,
+  type FieldError,
+  field,
+  keepTimes,
+  StatusError,
+  shallowCopy
+} from '../../object/index.js'
 import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
 import { attribute, attributeNew } from '../apply/fields.js'
@@ -77,7 +87,7 @@ const roundsMax = 8
 
 /** What an update that wants `object`, with its entries, makes of what was found. `object` is changed, what was found is not. */
 export function* decideUpdate(registry: Registry, call: Call, object: ApiObject, found: Found): Flow<Decision> {
-  const admission: Admission = { operation: 'UPDATE', call, object, old: cloneJson(found.object), dryRun: found.dryRun }
+  const admission: Admission = { operation: 'UPDATE', call, object, old: shallowCopy(found.object), dryRun: found.dryRun }
   yield* registry.admission.admit(admission)
   return yield* decideAdmitted(registry, admission, found, allocated => registry.admission.validate(allocated))
 }
@@ -109,7 +119,7 @@ export function* decideAdmitted(
 }
 
 /** `shown`: its last state. */
-export function* removal(registry: Registry, call: Call, shown: ApiObject, { object: old, dryRun }: Found): Flow<Decision> {
+export function* removal(registry: Registry, call: Call, shown: ApiObject | undefined, { object: old, dryRun }: Found): Flow<Decision> {
   const whole = call.target.subresource === '' ? call : { ...call, target: { ...call.target, subresource: '' } }
   const { txnParts } = yield* registry.admission.collectTxnParts({ operation: 'DELETE', call: whole, object: undefined, old, dryRun })
   return { kind: 'remove', shown, txnParts }
@@ -140,12 +150,21 @@ function checkVersion({ resource, target }: Call, { metadata: meta }: ApiObject,
 function prepare({ resource, target }: Call, object: ApiObject, old: ApiObject, nowMs: number): readonly FieldError[] {
   if (target.subresource === 'status') {
     const faults = beforeStatusUpdate(resource.kind, object, old, nowMs)
-    if (object.metadata.labels === undefined) resource.kind.defaults(object) // A Job's are those of its template, which is back now.
+    // A Job's labels are those of its template, which is back now.
+    if (object.metadata.labels === undefined) resource.kind.defaults(unshared(object, old))
     return faults
   }
   const part = resource.kind.subresources.find(({ name }) => name === target.subresource)?.part
-  if (part !== undefined) return beforePartUpdate(part, object, old)
+  if (part !== undefined) return beforePartUpdate(part, object, cloneJson(old)) // It may set defaults in what it takes over.
   return beforeUpdate(resource.kind, object, old)
+}
+
+/** Gives `object` its own copy of each member that it has taken over from `old`. */
+function unshared(object: ApiObject, old: ApiObject): ApiObject {
+  for (const name of Object.keys(object) as (keyof ApiObject)[]) {
+    if (object[name] === old[name]) Object.assign(object, { [name]: cloneJson(old[name]) })
+  }
+  return object
 }
 
 function beforePartUpdate(part: Part, object: ApiObject, old: ApiObject): readonly FieldError[] {

@@ -17,7 +17,7 @@ export function mergeLists(
   merge: MergeItem,
   fresh: (item: Json) => Json
 ): Json[] {
-  const gone = new Set<string>()
+  const gone = new Set<Identity>()
   let replace = false
   const plain: JsonObject[] = []
   for (const item of patch) {
@@ -31,7 +31,7 @@ export function mergeLists(
   if (replace) return plain.map(fresh)
   const kept = old.filter(item => item[key] === undefined || !gone.has(identity(item, key)))
   const merged = [...kept]
-  const index = new Map<string, number>()
+  const index = new Map<Identity, number>()
   merged.forEach((item, place) => {
     if (item[key] !== undefined && !index.has(identity(item, key))) index.set(identity(item, key), place)
   })
@@ -52,7 +52,7 @@ export function orderList(
 ): Json[] {
   const inPatch = places(patchOrder, key)
   const inServer = places(serverOrder, key)
-  const place = (item: Json, of: Map<string, number>): number => of.get(identity(item, key)) ?? -1
+  const place = (item: Json, of: Map<Identity, number>): number => of.get(identity(item, key)) ?? -1
   const patched = list.filter(item => place(item, inPatch) >= 0).sort((a, b) => place(a, inPatch) - place(b, inPatch))
   const others = list.filter(item => place(item, inPatch) < 0)
   const result: Json[] = []
@@ -67,8 +67,8 @@ export function orderList(
   return [...result, ...others.slice(left), ...patched.slice(right)]
 }
 
-function places(items: readonly Json[], key: string | undefined): Map<string, number> {
-  const found = new Map<string, number>()
+function places(items: readonly Json[], key: string | undefined): Map<Identity, number> {
+  const found = new Map<Identity, number>()
   items.forEach((item, index) => {
     const name = identity(item, key)
     if (!found.has(name)) found.set(name, index)
@@ -76,9 +76,13 @@ function places(items: readonly Json[], key: string | undefined): Map<string, nu
   return found
 }
 
-function identity(item: Json, key: string | undefined): string {
-  if (key === undefined) return JSON.stringify(item)
-  return JSON.stringify(requireKey(item as JsonObject, key))
+/** Equal for equal keys. */
+type Identity = string | number | boolean
+
+/** A map or list is no key that any kind has: it is told from a text by half a character, which UTF-8 cannot hold. */
+function identity(item: Json, key: string | undefined): Identity {
+  const value = key === undefined ? item : requireKey(item as JsonObject, key)
+  return typeof value === 'object' ? `\ud800${JSON.stringify(value)}` : value
 }
 
 export function requireKey(item: JsonObject, key: string): Json {

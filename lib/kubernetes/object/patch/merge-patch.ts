@@ -1,7 +1,7 @@
 // JSON merge patch (RFC 7386): null removes, objects merge, everything else replaces.
 
 import type { Json } from '../api-object.js'
-import { cloneJson, isMap, setOwn } from '../meta.js'
+import { cloneJson, isMap, setOwn, shallowCopy } from '../meta.js'
 import { faultError, type JsonObject, PatchFault, type PatchResult, patchDepthMax } from './result.js'
 
 export function applyMergePatch(target: Json, patch: Json): PatchResult {
@@ -17,7 +17,7 @@ export function applyMergePatch(target: Json, patch: Json): PatchResult {
 function merge(target: Json | undefined, patch: Json, depth: number): Json {
   if (depth > patchDepthMax) throw new PatchFault(`patch is nested deeper than ${patchDepthMax}`, 400)
   if (!isMap(patch)) return cloneJson(patch)
-  const result: JsonObject = isMap(target) ? { ...target } : {}
+  const result: JsonObject = isMap(target) ? shallowCopy(target) : {}
   for (const [name, value] of Object.entries(patch)) {
     if (value === null) delete result[name]
     else setOwn(result, name, merge(Object.hasOwn(result, name) ? result[name] : undefined, value, depth + 1))

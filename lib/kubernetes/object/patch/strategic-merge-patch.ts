@@ -2,11 +2,11 @@
 //
 // Directives: `$patch: replace|delete` in a map or an item, `$retainKeys`, `$deleteFromPrimitiveList/<list>`,
 // `$setElementOrder/<list>`. Semantics and fault texts are k8s.io/apimachinery/pkg/util/strategicpatch's, merging a patch into an
-// object (never patches into patches). The object patched is not changed.
+// object (never patches into patches). Neither the object nor the patch is changed; the result shares parts with both.
 
 import type { Json } from '../api-object.js'
 import { goText, goType } from '../go-text.js'
-import { cloneJson, deepEqual, isMap, setOwn } from '../meta.js'
+import { deepEqual, isMap, setOwn, shallowCopy } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type MergeItem, mergeLists, orderList, requireKey, unknownDirective } from './list-merge.js'
 import { faultError, type JsonObject, PatchFault, type PatchResult, patchDepthMax } from './result.js'
@@ -37,13 +37,13 @@ class Merger {
     if (depth > patchDepthMax) throw new PatchFault(`patch is nested deeper than ${patchDepthMax}`, 400)
     if (Object.hasOwn(patch, directive)) return replacement(patch)
     const resolved = this.#resolve(schema)
-    const result: JsonObject = { ...target }
+    const result: JsonObject = shallowCopy(target)
     keepOnly(result, patch)
     const ordered = this.#orderedLists(result, patch, resolved, depth)
-    for (const [name, value] of Object.entries(patch)) {
-      if (name === retainKeys || ordered.has(name) || name.startsWith(orderPrefix)) continue
-      if (name.startsWith(deletePrefix)) this.#deleteFromList(result, listName(name, deletePrefix), value)
-      else this.#field(result, name, value, fieldSchema(resolved, name), depth)
+    for (const name in patch) {
+      if (ordered?.has(name)) continue
+      if (!isDirective(name)) this.#field(result, name, patch[name] as Json, fieldSchema(resolved, name), depth)
+      else if (name.startsWith(deletePrefix)) this.#deleteFromList(result, listName(name, deletePrefix), patch[name] as Json)
     }
     return result
   }
@@ -64,10 +64,11 @@ class Merger {
   }
 
   /** Lists with a $setElementOrder: merged, then brought into that order. Returns the names it has dealt with. */
-  #orderedLists(result: JsonObject, patch: JsonObject, schema: Schema, depth: number): Set<string> {
-    const done = new Set<string>()
-    for (const [name, order] of Object.entries(patch)) {
-      if (!name.startsWith(orderPrefix)) continue
+  #orderedLists(result: JsonObject, patch: JsonObject, schema: Schema, depth: number): Set<string> | undefined {
+    let done: Set<string> | undefined
+    for (const name in patch) {
+      if (name[0] !== '$' || !name.startsWith(orderPrefix)) continue
+      const order = patch[name] as Json
       const list = listName(name, orderPrefix)
       if (!Array.isArray(order)) throw notAList(order)
       const listSchema = fieldSchema(schema, list)
@@ -81,7 +82,7 @@ class Merger {
       const merged =
         old === undefined ? dropDirectiveItems(added ?? []) : added === undefined ? old : this.#list(old, added, listSchema, depth)
       setOwn(result, list, orderList(merged, order, old ?? [], key))
-      done.add(list)
+      done = (done ?? new Set<string>()).add(list)
     }
     return done
   }
@@ -108,9 +109,7 @@ class Merger {
   }
 
   #resolve(schema: Schema): Schema {
-    if (schema.ref === undefined) return schema
-    const target = this.#schemas.get(schema.ref)
-    return target === undefined ? schema : { ...target, ...schema }
+    return (schema.ref === undefined ? undefined : this.#schemas.get(schema.ref)) ?? schema
   }
 }
 
@@ -170,16 +169,27 @@ const notAList = (value: Json): PatchFault =>
 const malformedOrder = (): PatchFault => new PatchFault('invalid patch format of setElementOrder list', 400)
 
 /** A patch's value where there is nothing to merge with: directives and nulls go, they have no meaning here. */
-function withoutDirectives(value: Json): Json {
-  if (Array.isArray(value)) return dropDirectiveItems(value)
-  if (!isMap(value)) return cloneJson(value)
+const withoutDirectives = (value: Json): Json => (hasDirectives(value) ? cleaned(value) : value)
+
+function hasDirectives(value: Json): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  if (Array.isArray(value)) return value.some(hasDirectives)
+  for (const name in value) if (value[name] === null || isDirective(name) || hasDirectives(value[name] as Json)) return true
+  return false
+}
+
+function cleaned(value: Json): Json {
+  if (Array.isArray(value)) return value.filter(item => !isDirected(item)).map(cleaned)
+  if (!isMap(value)) return value
   const result: JsonObject = {}
   for (const [name, child] of Object.entries(value)) {
-    const isDirective = name === directive || name === retainKeys || name.startsWith(deletePrefix) || name.startsWith(orderPrefix)
-    if (child !== null && !isDirective && !isDirected(child)) setOwn(result, name, withoutDirectives(child))
+    if (child !== null && !isDirective(name) && !isDirected(child)) setOwn(result, name, cleaned(child))
   }
   return result
 }
+
+const isDirective = (name: string): boolean =>
+  name[0] === '$' && (name === directive || name === retainKeys || name.startsWith(deletePrefix) || name.startsWith(orderPrefix))
 
 const dropDirectiveItems = (list: Json[]): Json[] => list.filter(item => !isDirected(item)).map(withoutDirectives)
 

@@ -1,62 +1,38 @@
 // Compare: which fields one state of an object has that another has not, or has otherwise.
 //
 // Absent and empty are one where Go has a struct: an object that says nothing of its strategy has an empty one. Every write comes through
-// here, so what is equal must cost little.
+// here, so what is equal must cost little, and the set of what changed is built once, in the order in which it is stored.
 
 import { addTo } from '../../../runtime/std/index.js'
 import { deepEqual, isMap } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
-import { type FieldSet, memberNode } from './field-set.js'
-import { fieldSchema, isAssociative, type JsonObject, mapKeysOf, resolve, stepOf } from './typed.js'
+import { type CompiledField, type CompiledType, compiledType } from './compiled-type.js'
+import { emptySet, type FieldSet, isMember, self, withOrderedSteps } from './field-set.js'
+import { type JsonObject, mapKeysOf, stepOf } from './typed.js'
 
-/** No path is in more than one of them. */
 export interface Comparison {
-  readonly added: FieldSet
-  readonly modified: FieldSet
+  /** Added, or set to another value. It is ordered. */
+  readonly changed: FieldSet
   readonly removed: FieldSet
 }
 
-export function compare(old: JsonObject, now: JsonObject, schema: Schema, schemas: Schemas): Comparison {
-  const found = new Comparer(schemas).compare(old, now, schema, 0)
-  return { added: found?.added ?? {}, modified: found?.modified ?? {}, removed: found?.removed ?? {} }
-}
-
-/** Every part of a value that came or went whole is in the set, its maps and lists among them. */
-export function wholeOf(value: unknown, given: Schema, schemas: Schemas, depth = 0): FieldSet {
-  if (typeof value !== 'object') return {} // Most are: nothing is below them.
-  const schema = resolve(given, schemas)
-  const below: FieldSet = {}
-  if (depth >= depthMax) return below
-  if (Array.isArray(value)) {
-    if (isAssociative(schema)) {
-      for (const item of value) {
-        const step = stepOf(item, schema, schemas)
-        // Several items of one identity are one atomic thing.
-        if (step !== undefined) below[step] = step in below ? {} : wholeOf(item, schema.items ?? {}, schemas, depth + 1)
-      }
-    }
-  } else if (isMap(value) && schema.mapType !== 'atomic') {
-    for (const name of Object.keys(value)) {
-      if (value[name] !== undefined) below[`f:${name}`] = wholeOf(value[name], fieldSchema(schema, name) ?? {}, schemas, depth + 1)
-    }
-    // Upstream compares Go's structs, which have these fields whether a client sent them or not.
-    for (const name in schema.zeros) below[`f:${name}`] ??= wholeOf(schema.zeros[name], fieldSchema(schema, name) ?? {}, schemas, depth + 1)
-  }
-  return memberNode(below)
+/** `skipped`: fields of structs and maps that are not looked at, with all below them. */
+export function compare(old: JsonObject, now: JsonObject, schema: Schema, schemas: Schemas, skipped?: FieldSet): Comparison {
+  const found = new Comparer(schemas).compare(old, now, compiledType(schema, schemas), 0, skipped)
+  return { changed: found?.changed ?? emptySet, removed: found?.removed ?? emptySet }
 }
 
 const depthMax = 64
 
 /** All of one shape, since every write makes many. */
 interface Delta {
-  added: FieldSet | undefined
-  modified: FieldSet | undefined
+  changed: FieldSet | undefined
   removed: FieldSet | undefined
 }
 
-const added = (set: FieldSet): Delta => ({ added: set, modified: undefined, removed: undefined })
-const modified = (): Delta => ({ added: undefined, modified: {}, removed: undefined })
-const removed = (set: FieldSet): Delta => ({ added: undefined, modified: undefined, removed: set })
+const added = (set: FieldSet): Delta => ({ changed: set, removed: undefined })
+const removed = (set: FieldSet): Delta => ({ changed: undefined, removed: set })
+const modified = added(emptySet)
 
 const emptyMap: JsonObject = {}
 const emptyList: readonly unknown[] = []
@@ -69,101 +45,153 @@ class Comparer {
   }
 
   /** Undefined: they are equal. */
-  compare(old: unknown, now: unknown, given: Schema, depth: number): Delta | undefined {
+  compare(old: unknown, now: unknown, type: CompiledType, depth: number, skipped?: FieldSet): Delta | undefined {
     if (old === now) return undefined
-    if (typeof old !== 'object' && typeof now !== 'object') return modified()
+    if (typeof old !== 'object' && typeof now !== 'object') return modified
     if (depth < depthMax) {
-      const schema = resolve(given, this.#schemas)
       // A null is an empty map or list where the other side has one.
       if (isMap(old) || isMap(now)) {
         const before = old ?? emptyMap
         const after = now ?? emptyMap
-        if (isMap(before) && isMap(after) && schema.mapType !== 'atomic') return this.#maps(before, after, schema, depth)
-      } else if ((Array.isArray(old) || Array.isArray(now)) && isAssociative(schema)) {
+        if (isMap(before) && isMap(after) && !type.isAtomicMap) return this.#maps(before, after, type, depth, skipped)
+      } else if ((Array.isArray(old) || Array.isArray(now)) && type.isAssociative) {
         const before = old ?? emptyList
         const after = now ?? emptyList
-        if (Array.isArray(before) && Array.isArray(after)) return this.#lists(before, after, schema, depth)
+        if (Array.isArray(before) && Array.isArray(after)) return this.#lists(before, after, type, depth)
       }
     }
-    return deepEqual(old, now) ? undefined : modified()
+    return deepEqual(old, now) ? undefined : modified
   }
 
-  #maps(old: JsonObject, now: JsonObject, schema: Schema, depth: number): Delta | undefined {
+  #maps(old: JsonObject, now: JsonObject, type: CompiledType, depth: number, skipped: FieldSet | undefined): Delta | undefined {
+    const names = unlikeNames(old, now)
     let found: Delta | undefined
-    for (const name of Object.keys(now)) {
-      const after = now[name]
-      if (after === undefined) continue
-      const before = Object.hasOwn(old, name) ? old[name] : undefined
-      if (before === after) continue // Most of them.
-      const field = fieldSchema(schema, name) ?? {}
-      if (before === undefined && (isNothing(after, field) || isZero(schema, name, after))) continue
-      if (before !== undefined) found = gather(found, `f:${name}`, this.compare(before, after, field, depth + 1))
-      else if (isStruct(schema, name, after)) found = gather(found, `f:${name}`, this.compare(null, after, field, depth + 1))
-      else found = gather(found, `f:${name}`, added(wholeOf(after, field, this.#schemas, depth + 1)))
-    }
-    for (const name of Object.keys(old)) {
-      const before = old[name]
-      if (before === undefined || (Object.hasOwn(now, name) && now[name] !== undefined) || isZero(schema, name, before)) continue
-      const field = fieldSchema(schema, name) ?? {}
-      if (isStruct(schema, name, before)) found = gather(found, `f:${name}`, this.compare(before, null, field, depth + 1))
-      else found = gather(found, `f:${name}`, removed(wholeOf(before, field, this.#schemas, depth + 1)))
+    for (let index = 0; index < names.length; index++) {
+      const name = names[index] as string
+      const field = type.field(name, this.#schemas)
+      const below = skipped?.[field.step]
+      if (below !== undefined && isMember(below)) continue
+      found = gather(found, field.step, this.#field(own(old, name), own(now, name), field, depth + 1, below))
     }
     return found
   }
 
-  #lists(old: readonly unknown[], now: readonly unknown[], schema: Schema, depth: number): Delta | undefined {
-    const item = schema.items ?? {}
-    if (areSameItems(old, now, schema)) {
-      let found: Delta | undefined
+  /** One of the two may be absent. */
+  #field(old: unknown, now: unknown, field: CompiledField, depth: number, skipped: FieldSet | undefined): Delta | undefined {
+    const { type } = field
+    if (old !== undefined && now !== undefined) return this.compare(old, now, type, depth, skipped)
+    const value = old === undefined ? now : old
+    if ((old === undefined && isNothing(now, field)) || (field.zero !== undefined && deepEqual(field.zero, value))) return undefined
+    if (field.isStruct && typeof value === 'object') return this.compare(old ?? null, now ?? null, type, depth, skipped)
+    const whole = this.#whole(value, type, depth, skipped)
+    return old === undefined ? added(whole) : removed(whole)
+  }
+
+  #lists(old: readonly unknown[], now: readonly unknown[], type: CompiledType, depth: number): Delta | undefined {
+    const item = type.item(this.#schemas)
+    let found: Delta | undefined
+    if (areSameItems(old, now, type.schema)) {
       for (let index = 0; index < now.length; index++) {
         const delta = this.compare(old[index], now[index], item, depth + 1)
-        if (delta !== undefined) found = gather(found, stepOf(now[index], schema, this.#schemas), delta)
+        if (delta !== undefined) found = gather(found, stepOf(now[index], type.schema, this.#schemas), delta)
       }
-      return found
+    } else {
+      const before = this.#byStep(old, type.schema)
+      const after = this.#byStep(now, type.schema)
+      for (const [step, items] of after) found = gather(found, step, this.#items(before.get(step) ?? emptyList, items, item, depth + 1))
+      for (const [step, items] of before) if (!after.has(step)) found = gather(found, step, this.#items(items, emptyList, item, depth + 1))
     }
-    const before = this.#byStep(old, schema)
-    const after = this.#byStep(now, schema)
-    let found: Delta | undefined
-    for (const [step, items] of after) found = gather(found, step, this.#items(before.get(step) ?? emptyList, items, item, depth + 1))
-    for (const [step, items] of before) if (!after.has(step)) found = gather(found, step, this.#items(items, emptyList, item, depth + 1))
+    if (found?.changed !== undefined) found.changed = withOrderedSteps(found.changed)
     return found
   }
 
   /** Items of one identity. Where there are several, they are one atomic thing. */
-  #items(old: readonly unknown[], now: readonly unknown[], schema: Schema, depth: number): Delta | undefined {
-    if (old.length > 1 && now.length > 1) return deepEqual(old, now) ? undefined : modified()
+  #items(old: readonly unknown[], now: readonly unknown[], type: CompiledType, depth: number): Delta | undefined {
+    if (old.length > 1 && now.length > 1) return deepEqual(old, now) ? undefined : modified
+    if (old.length === 1 && now.length === 1) return this.compare(old[0], now[0], type, depth)
     const whole = (items: readonly unknown[]): FieldSet | undefined =>
-      items.length === 1 ? wholeOf(items[0], schema, this.#schemas, depth) : undefined
-    if (old.length > 1) return { added: whole(now), modified: undefined, removed: {} }
-    if (now.length > 1) return { added: {}, modified: undefined, removed: whole(old) }
-    if (old.length === 0) return added(wholeOf(now[0], schema, this.#schemas, depth))
-    if (now.length === 0) return removed(wholeOf(old[0], schema, this.#schemas, depth))
-    return this.compare(old[0], now[0], schema, depth)
+      items.length === 0 ? undefined : items.length === 1 ? this.#whole(items[0], type, depth) : emptySet
+    return { changed: whole(now), removed: whole(old) }
   }
 
   #byStep(list: readonly unknown[], schema: Schema): Map<string, unknown[]> {
     const found = new Map<string, unknown[]>()
     for (const item of list) {
       const step = stepOf(item, schema, this.#schemas)
-      if (step === undefined) continue
-      addTo(found, step, item)
+      if (step !== undefined) addTo(found, step, item)
     }
     return found
+  }
+
+  /** Every part of a value that came or went whole is in the set, its maps and lists among them. */
+  #whole(value: unknown, type: CompiledType, depth: number, skipped?: FieldSet): FieldSet {
+    if (typeof value !== 'object' || value === null || depth >= depthMax) return emptySet
+    if (Array.isArray(value)) return type.isAssociative ? this.#wholeList(value, type, depth) : emptySet
+    return type.isAtomicMap ? emptySet : this.#wholeMap(value as JsonObject, type, depth, skipped)
+  }
+
+  #wholeMap(map: JsonObject, type: CompiledType, depth: number, skipped: FieldSet | undefined): FieldSet {
+    const names = Object.keys(map)
+    // Upstream compares Go's structs, which have these fields whether a client sent them or not.
+    for (const name of type.zeros) if (!names.includes(name)) names.push(name)
+    sortNames(names)
+    let set: FieldSet | undefined
+    for (let index = 0; index < names.length; index++) {
+      const name = names[index] as string
+      const field = type.field(name, this.#schemas)
+      const given = map[name]
+      const value = given === undefined ? field.zero : given
+      const below = skipped?.[field.step]
+      if (value === undefined || (below !== undefined && isMember(below))) continue
+      set ??= withStep(undefined, self, emptySet)
+      set[field.step] = this.#whole(value, field.type, depth + 1, below)
+    }
+    return set ?? emptySet
+  }
+
+  #wholeList(list: readonly unknown[], type: CompiledType, depth: number): FieldSet {
+    let set: FieldSet | undefined
+    for (const item of list) {
+      const step = stepOf(item, type.schema, this.#schemas)
+      if (step === undefined) continue
+      set ??= withStep(undefined, self, emptySet)
+      // Several items of one identity are one atomic thing.
+      set[step] = list.length > 1 && step in set ? emptySet : this.#whole(item, type.item(this.#schemas), depth + 1)
+    }
+    return set === undefined ? emptySet : list.length === 1 ? set : withOrderedSteps(set)
+  }
+}
+
+const own = (map: JsonObject, name: string): unknown => (Object.hasOwn(map, name) ? map[name] : undefined)
+
+/** Sorted names of the fields that do not hold the very same value in both. Most do. */
+function unlikeNames(old: JsonObject, now: JsonObject): readonly string[] {
+  const names: string[] = []
+  for (const name in now) if (now[name] !== own(old, name)) names.push(name)
+  for (const name in old) if (!Object.hasOwn(now, name) && old[name] !== undefined) names.push(name)
+  sortNames(names)
+  return names
+}
+
+/** Up to so many, insertion is faster than Array.prototype.sort is to start. */
+const insertedNamesMax = 24
+
+function sortNames(names: string[]): void {
+  if (names.length > insertedNamesMax) return void names.sort()
+  for (let index = 1; index < names.length; index++) {
+    const name = names[index] as string
+    let at = index
+    for (; at > 0 && (names[at - 1] as string) > name; at--) names[at] = names[at - 1] as string
+    names[at] = name
   }
 }
 
 /** A value that the object, once decoded, does not hold. */
-function isNothing(value: unknown, { omitEmpty }: Schema): boolean {
+function isNothing(value: unknown, { omitEmpty }: CompiledField): boolean {
   if (value === null) return true
-  if (omitEmpty !== true) return false
+  if (!omitEmpty) return false
   return typeof value === 'object' ? Object.keys(value).length === 0 : value === '' || value === 0 || value === false
 }
-
-/** It is what the field holds if nobody sets it. */
-const isZero = ({ zeros }: Schema, name: string, value: unknown): boolean => zeros?.[name] !== undefined && deepEqual(zeros[name], value)
-
-const isStruct = (schema: Schema, name: string, value: unknown): boolean =>
-  typeof value === 'object' && schema.structs?.includes(name) === true
 
 /** The same items in the same order: the usual case, told without a step for each. */
 function areSameItems(old: readonly unknown[], now: readonly unknown[], list: Schema): boolean {
@@ -181,9 +209,8 @@ function areSameItems(old: readonly unknown[], now: readonly unknown[], list: Sc
 
 function gather(found: Delta | undefined, step: string | undefined, delta: Delta | undefined): Delta | undefined {
   if (delta === undefined || step === undefined) return found
-  const into = found ?? { added: undefined, modified: undefined, removed: undefined }
-  if (delta.added !== undefined) into.added = withStep(into.added, step, delta.added)
-  if (delta.modified !== undefined) into.modified = withStep(into.modified, step, delta.modified)
+  const into = found ?? { changed: undefined, removed: undefined }
+  if (delta.changed !== undefined) into.changed = withStep(into.changed, step, delta.changed)
   if (delta.removed !== undefined) into.removed = withStep(into.removed, step, delta.removed)
   return into
 }

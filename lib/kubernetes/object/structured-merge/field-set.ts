@@ -10,41 +10,66 @@ import { parseJson } from '../json-fault.js'
 
 export type FieldSet = FieldsV1
 
-const self = '.'
+export const self = '.'
+/** It is also the node of a step that is in the set and has nothing below it, which most are. */
+export const emptySet: FieldSet = Object.freeze({})
 const depthMax = 128 // Levels that a set from outside may have.
 
 export function isEmptySet(set: FieldSet): boolean {
+  if (set === emptySet) return true
   for (const _step in set) return false // Sets can be large: their steps are not listed for this.
   return true
 }
 
 const own = (set: FieldSet, step: string): FieldSet | undefined => (Object.hasOwn(set, step) ? set[step] : undefined)
 
-export const isMember = (node: FieldSet): boolean => isEmptySet(node) || Object.hasOwn(node, self)
+export const isMember = (node: FieldSet): boolean => node === emptySet || Object.hasOwn(node, self) || isEmptySet(node)
 
 /** The node of a step that is in the set, with what is in the set below it. */
-export const memberNode = (below: FieldSet): FieldSet => (isEmptySet(below) ? {} : { [self]: {}, ...below })
+export const memberNode = (below: FieldSet): FieldSet => (isEmptySet(below) ? emptySet : { [self]: {}, ...below })
 
-export const union = (a: FieldSet, b: FieldSet): FieldSet => (isEmptySet(b) ? a : isEmptySet(a) ? b : unionBelow(a, b))
+/** `a` itself if it has all of `b`, as the entry of a manager has that writes the same fields again. */
+export const union = (a: FieldSet, b: FieldSet): FieldSet => (covers(a, b) ? a : isEmptySet(a) ? b : unionBelow(a, b))
+
+function covers(a: FieldSet, b: FieldSet): boolean {
+  for (const step in b) {
+    if (step === self) continue
+    const node = own(a, step)
+    const other = b[step] as FieldSet
+    if (node === undefined || (isMember(other) && !isMember(node)) || !covers(node, other)) return false
+  }
+  return true
+}
 
 function unionBelow(a: FieldSet, b: FieldSet): FieldSet {
   const sum: FieldSet = {}
-  for (const [step, node] of Object.entries(a)) {
+  for (const step in a) {
     if (step === self) continue
+    const node = a[step] as FieldSet
     const other = own(b, step)
     sum[step] = other === undefined ? node : nodeOf(isMember(node) || isMember(other), unionBelow(node, other))
   }
-  for (const [step, node] of Object.entries(b)) if (step !== self && !Object.hasOwn(a, step)) sum[step] = node
+  for (const step in b) if (step !== self && !Object.hasOwn(a, step)) sum[step] = b[step] as FieldSet
   return sum
 }
 
-/** What is in `a` and not in `b`. A path of `a` below one of `b` stays. */
-export const difference = (a: FieldSet, b: FieldSet): FieldSet => (isEmptySet(b) ? a : differenceBelow(a, b))
+/** What is in `a` and not in `b`; `a` itself if it loses nothing. A path of `a` below one of `b` stays. */
+export const difference = (a: FieldSet, b: FieldSet): FieldSet => (overlap(a, b) ? differenceBelow(a, b) : a)
+
+function overlap(a: FieldSet, b: FieldSet): boolean {
+  for (const step in b) {
+    const node = step === self ? undefined : own(a, step)
+    const other = b[step] as FieldSet
+    if (node !== undefined && ((isMember(node) && isMember(other)) || overlap(node, other))) return true
+  }
+  return false
+}
 
 function differenceBelow(a: FieldSet, b: FieldSet): FieldSet {
   const rest: FieldSet = {}
-  for (const [step, node] of Object.entries(a)) {
+  for (const step in a) {
     if (step === self) continue
+    const node = a[step] as FieldSet
     const other = own(b, step)
     if (other === undefined) rest[step] = node
     else put(rest, step, isMember(node) && !isMember(other), differenceBelow(node, other))
@@ -54,7 +79,7 @@ function differenceBelow(a: FieldSet, b: FieldSet): FieldSet {
 
 export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   const both: FieldSet = {}
-  if (isEmptySet(b)) return both
+  if (!overlap(a, b)) return both
   for (const [step, node] of Object.entries(a)) {
     const other = step === self ? undefined : own(b, step)
     if (other !== undefined) put(both, step, isMember(node) && isMember(other), intersection(node, other))
@@ -92,31 +117,41 @@ const nodeOf = (member: boolean, below: FieldSet): FieldSet => (member ? memberN
 
 /** The same with its steps as upstream orders them: fields, items by their keys, values, indexes. */
 export function ordered(set: FieldSet): FieldSet {
-  let before = ''
-  let isOrdered = true
-  let isSame = true
-  const below: FieldSet = {}
+  let result = set
   for (const step in set) {
     const node = set[step] as FieldSet
-    const inner = ordered(node)
-    below[step] = inner
-    isSame &&= inner === node
-    isOrdered &&= before === '' || byStep(before, step, valuesOf) < 0
-    before = step
+    const inner = isEmptySet(node) ? node : ordered(node)
+    if (inner === node) continue
+    if (result === set) result = { ...set }
+    result[step] = inner
   }
-  if (isOrdered) return isSame ? set : below
+  return withOrderedSteps(result)
+}
+
+/** As `ordered`, of its first level alone. */
+export function withOrderedSteps(set: FieldSet): FieldSet {
+  const steps = Object.keys(set)
   // Sorting compares each step many times, and reading it costs most.
-  const values = new Map(Object.keys(below).map(step => [step, step === self || step[0] === 'f' ? [] : valuesOf(step)]))
-  const known = (step: string): readonly unknown[] => values.get(step) ?? []
-  return Object.fromEntries(Object.entries(below).sort(([a], [b]) => byStep(a, b, known)))
+  let values: Map<string, readonly unknown[]> | undefined
+  const read = (step: string): readonly unknown[] => {
+    values ??= new Map()
+    if (!values.has(step)) values.set(step, valuesOf(step))
+    return values.get(step) as readonly unknown[]
+  }
+  if (steps.every((step, index) => index === 0 || byStep(steps[index - 1] as string, step, read) < 0)) return set
+  const result: FieldSet = {}
+  for (const step of steps.sort((a, b) => byStep(a, b, read))) result[step] = set[step] as FieldSet
+  return result
 }
 
 function byStep(a: string, b: string, read: typeof valuesOf): number {
   if (a === self || b === self) return a === self ? -1 : 1
   if (a[0] !== b[0]) return 'fkvi'.indexOf(a[0] as string) - 'fkvi'.indexOf(b[0] as string)
   if (a[0] === 'f') return a < b ? -1 : 1
+  const ofA = read(a)
   const ofB = read(b)
-  for (const [at, value] of read(a).entries()) {
+  for (let at = 0; at < ofA.length; at++) {
+    const value = ofA[at]
     const other = ofB[at]
     if (value !== other)
       return (typeof value === 'number' && typeof other === 'number' ? value < other : String(value) < String(other)) ? -1 : 1
@@ -124,8 +159,13 @@ function byStep(a: string, b: string, read: typeof valuesOf): number {
   return 0
 }
 
+/** One key that is a text without escapes, as nearly all are. */
+const plainKey = /^k:\{"\w+":"([^"\\]*)"\}$/
+
 /** Maps and lists, which only a client's own entries have here, are compared as text. */
 function valuesOf(step: string): readonly unknown[] {
+  const plain = plainKey.exec(step)
+  if (plain !== null) return [plain[1]]
   const value = readJson(step.slice(2))
   return isKeys(value) ? Object.values(value).map(key => (isKeys(key) ? writeJson(key) : key)) : [value]
 }

@@ -1,10 +1,11 @@
 // structured-merge: objects merged, compared and taken apart field by field, by their schema.
 
 export { atomicPaths } from './atomics.js'
-export { compare } from './compare.js'
+export { type Comparison, compare } from './compare.js'
 export { conformityFault } from './conformity.js'
 export {
   difference,
+  emptySet,
   type FieldSet,
   hasPath,
   intersection,

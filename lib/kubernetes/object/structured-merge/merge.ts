@@ -3,7 +3,7 @@
 // Structs and maps merge field by field, lists with identities item by item; all else is replaced whole. Nothing is ever removed by it.
 // Nothing given is changed; results share parts with what they were made of. (typed/merge.go of sigs.k8s.io/structured-merge-diff)
 
-import { isMap, setOwn } from '../meta.js'
+import { isMap, setOwn, shallowCopy } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
 import { fieldSchema, isAssociative, type JsonObject, resolve, stepOf } from './typed.js'
 
@@ -25,7 +25,7 @@ function mergeValue(live: unknown, stated: unknown, given: Schema, schemas: Sche
 }
 
 function mergeMaps(live: JsonObject, stated: JsonObject, schema: Schema, schemas: Schemas): JsonObject {
-  const merged: JsonObject = { ...live }
+  const merged: JsonObject = shallowCopy(live)
   for (const [name, value] of Object.entries(stated)) {
     const old = Object.hasOwn(live, name) ? live[name] : undefined
     setOwn(merged, name, mergeValue(old, value, fieldSchema(schema, name) ?? {}, schemas))

@@ -17,7 +17,7 @@ export const podTopologyLabels: Plugin = {
     const { target, spec } = object as Partial<Pod> & { readonly target?: { readonly kind?: string; readonly name?: string } }
     const name = target?.kind === 'Node' ? target.name : spec?.nodeName
     if (object === undefined || name === undefined || name === '') return
-    const labels = (yield* findEntry(reader, nodeKind, name))?.object().metadata.labels ?? {}
+    const labels = (yield* findEntry(reader, nodeKind, name))?.labels ?? {}
     const known = copied.filter(label => labels[label] !== undefined)
     if (known.length === 0) return
     const { metadata } = object as ApiObject

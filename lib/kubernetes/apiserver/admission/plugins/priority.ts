@@ -2,7 +2,7 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { defaultPreemptionPolicy, type Pod, type PriorityClass, priorityClassKind, systemPriorityClasses } from '../../../kinds/index.js'
-import { entriesOf, findEntry } from '../../storage/lookup.js'
+import { entriesOf, findEntry, oncePerEntry } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
 import type { Admission, Plugin } from '../plugin.js'
 import { refusal, refusedPod } from '../refusal.js'
@@ -37,15 +37,19 @@ function keep({ spec }: Pod, { spec: before }: Pod): void {
 
 function* resolve(reader: CacheReader, pod: Pod, name: string): Flow<void> {
   const system = systemPriorityClasses.find(({ metadata }) => metadata.name === name)
-  const found = system ?? ((yield* findEntry(reader, priorityClassKind, name))?.object() as PriorityClass | undefined)
+  const entry = system === undefined ? yield* findEntry(reader, priorityClassKind, name) : undefined
+  const found = system ?? (entry && readClass(entry))
   if (found === undefined) throw refusedPod(pod, `no PriorityClass with name ${name} was found`)
   fillIn(pod, found)
 }
 
+/** Each is read once, not for each pod. */
+const readClass = oncePerEntry(entry => entry.object() as PriorityClass)
+
 /** Of several, which there may be for a moment, the one of the lowest value. */
 function defaultClass(reader: CacheReader): Class | undefined {
   const marked = entriesOf(reader, priorityClassKind)
-    .map(entry => entry.object() as PriorityClass)
+    .map(readClass)
     .filter(({ globalDefault }) => globalDefault === true)
   return marked.sort((a, b) => a.value - b.value)[0]
 }

@@ -25,7 +25,9 @@ export interface Selectable {
 }
 
 /** Fields that every kind which offers them takes as they stand in the object: they are read without the rest. */
-const plainFields = new Map(['metadata.name', 'metadata.namespace', 'spec.nodeName', 'status.phase'].map(name => [name, name.split('.')]))
+const plainFields = new Map(
+  ['metadata.name', 'metadata.namespace', 'metadata.uid', 'spec.nodeName', 'status.phase'].map(name => [name, name.split('.')])
+)
 const ties = ['ownerReferences', 'finalizers', 'deletionTimestamp']
 /** Of one kind, so many different sets of labels are remembered by their text. */
 const labelSetsMax = 256
@@ -86,6 +88,11 @@ export class EntryFormat {
       return encoder.encode(writeJson({ ...object, apiVersion: entry.writtenAs, metadata: meta }))
     }
     return entry.isPacked ? entry.kept : this.unspliced(entry)
+  }
+
+  /** False: the entry was not stored in these bytes, nor in any others with the same members. */
+  isAsLong(entry: Entry, stored: Uint8Array): boolean {
+    return stored.length === unpackedBytes(entry.kept) - (entry.isPacked ? 0 : revisionText(entry.revision).length)
   }
 
   /** Without its resource version. */

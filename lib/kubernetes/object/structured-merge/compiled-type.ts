@@ -1,0 +1,73 @@
+// CompiledType: what a comparison asks of a schema, worked out once: references are resolved, and each field has its step.
+//
+// Every write is compared. To look these up in the schema for each field took longer than to compare it.
+
+import type { Schema, Schemas } from '../schema.js'
+import { fieldSchema, isAssociative, isDeclared, resolve } from './typed.js'
+
+export interface CompiledField {
+  /** `f:name` */
+  readonly step: string
+  readonly type: CompiledType
+  readonly omitEmpty: boolean
+  /** What Go writes if nobody sets it; undefined: it leaves it out. */
+  readonly zero: unknown
+  /** It is there even if nothing is in it. */
+  readonly isStruct: boolean
+}
+
+const anything: Schema = {}
+const compiled = new WeakMap<Schema, CompiledType>() // Schemas never change.
+
+export function compiledType(given: Schema, schemas: Schemas): CompiledType {
+  const schema = resolve(given, schemas)
+  let type = compiled.get(schema)
+  if (type === undefined) {
+    type = new CompiledType(schema)
+    compiled.set(schema, type)
+  }
+  return type
+}
+
+/** Its parts are compiled when they are first asked for, since types may contain themselves. */
+export class CompiledType {
+  readonly schema: Schema
+  readonly isAtomicMap: boolean
+  readonly isAssociative: boolean
+  /** Names of the fields that have a zero. */
+  readonly zeros: readonly string[]
+  /** Declared ones only: the keys of a map are the user's, and have no bound. */
+  readonly #fields = new Map<string, CompiledField>()
+  #item: CompiledType | undefined
+
+  constructor(schema: Schema) {
+    this.schema = schema
+    this.isAtomicMap = schema.mapType === 'atomic'
+    this.isAssociative = isAssociative(schema)
+    this.zeros = Object.keys(schema.zeros ?? {})
+  }
+
+  field(name: string, schemas: Schemas): CompiledField {
+    return this.#fields.get(name) ?? this.#compile(name, schemas)
+  }
+
+  /** Of a list. */
+  item(schemas: Schemas): CompiledType {
+    this.#item ??= compiledType(this.schema.items ?? anything, schemas)
+    return this.#item
+  }
+
+  #compile(name: string, schemas: Schemas): CompiledField {
+    const { schema } = this
+    const given = fieldSchema(schema, name) ?? anything
+    const field: CompiledField = {
+      step: `f:${name}`,
+      type: compiledType(given, schemas),
+      omitEmpty: given.omitEmpty === true,
+      zero: this.zeros.includes(name) ? schema.zeros?.[name] : undefined,
+      isStruct: schema.structs?.includes(name) === true
+    }
+    if (isDeclared(schema, name)) this.#fields.set(name, field)
+    return field
+  }
+}
