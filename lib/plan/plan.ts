@@ -66,6 +66,7 @@ export interface PlannedArgs {
 }
 
 const leaseRenewMsMax = 10_000
+const leasesTogetherMax = 100 // With a thousand renewals under way at once, much of them outlives the young generation.
 const monitorPeriodMsMax = 5_000
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 const etcdStorage = (index: number, { member }: ClusterGround): string => `${control(index, member)}/etcd-storage`
@@ -286,8 +287,10 @@ function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) 
     ...(ground.kubelets !== undefined &&
       shape.runtime !== 'simulated' && { tls: { ...ground.kubelets.server, clientCaPem: ground.tls.clientCaPem } }),
     leaseRenewMs,
-    // One thread after the other.
-    ...(mates !== undefined && { togetherAtMs: Math.round((leaseRenewMs * mates.first) / shape.nodes) })
+    // One group after the other.
+    ...(mates !== undefined && {
+      togetherAtMs: Math.round((leaseRenewMs * (index - ((index - mates.first) % leasesTogetherMax))) / shape.nodes)
+    })
   }
 }
 

@@ -30,7 +30,7 @@ export interface NodePace {
   readonly statusCheckMs: number // How often the status is looked at;
   readonly statusReportMs: number // and how often it is written though nothing changed.
   /**
-   * Of all nodes of a thread: what is done every so often is done that long after each full period, by all of them. A hundred Leases that are
+   * Of a group of nodes in one thread: what is done every so often is done that long after each full period, by all of them. A hundred Leases that are
    * renewed at once wake as many threads, and disks, as one. Absent: each node at its own time.
    */
   readonly togetherAtMs?: number
