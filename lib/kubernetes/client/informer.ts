@@ -4,7 +4,8 @@
 // in between may be skipped (a relist shows only the newest), the last one never. A deletion that was not seen happening is told
 // with `finalStateKnown: false` and the last state known. It lists, watches from the list's revision, and after a failure of
 // the stream resumes from the last revision seen without a new list; it lists again only after `410 Expired`, or
-// after an event that the server could not send, such as one of an object that it cannot convert, or after a delta from a state that it has not.
+// after an event that the server could not send, such as one of an object that it cannot convert. A delta that does not fit the state
+// it has shows that an event is missing: then it lists again, too.
 // It says nothing about how old the copy is: a cut-off informer serves what it had.
 
 import type { Batch, Flow, Running, Source } from '../../runtime/actor/index.js'
