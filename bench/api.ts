@@ -78,57 +78,66 @@ export async function targetOf(load: HttpLoad, cpuMs: () => number): Promise<Tar
       load.request('PATCH', `${base}/cm-${n}?fieldManager=bench&force=true`, configMap(n, `cm-${n}`), 'application/apply-patch+yaml'),
     remove: n => load.request('DELETE', `${base}/cm-${n}`),
     list: () => load.request('GET', listBase),
-    async watchPath() {
-      const { body } = await load.request('GET', `${base}?limit=1`)
-      const { metadata } = JSON.parse(body.toString()) as { metadata: { resourceVersion: string } }
-      return `${base}?watch=1&resourceVersion=${metadata.resourceVersion}`
-    },
+    watchPath: () => watchPathOf(load, base),
     event: n => load.request('POST', base, configMap(n, `event-${n}`))
   }
 }
 
+/** Of what changes in that collection from now on. */
+export async function watchPathOf(load: HttpLoad, base: string): Promise<string> {
+  const { body } = await load.request('GET', `${base}?limit=1`)
+  const { metadata } = JSON.parse(body.toString()) as { metadata: { resourceVersion: string } }
+  return `${base}?watch=1&resourceVersion=${metadata.resourceVersion}`
+}
+
+export async function timed(
+  target: Pick<Target, 'load' | 'cpuMs'>,
+  name: string,
+  flying: number,
+  ask: (n: number) => Promise<Answer>,
+  countMax?: number,
+  limitMs = forMs
+): Promise<[Figure, Load]> {
+  const cpuMs = target.cpuMs()
+  const done = await target.load.pump(flying, limitMs, ask, countMax)
+  const cpuUs = ((target.cpuMs() - cpuMs) / done.done) * 1e3
+  const { p50Ms, p99Ms, failed } = done
+  const also = { p50Ms, p99Ms, ...(Number.isNaN(cpuUs) ? {} : { cpuUs }), ...(failed === 0 ? {} : { failed }) }
+  return [{ name, unit: 'per s', value: done.perSecond, also }, done]
+}
+
 /** Creates come first and deletes last: gets and patches need what they are about. */
-export async function measure(target: Target): Promise<Figure[]> {
-  const { load } = target
-  const timed = async (
-    name: string,
-    flying: number,
-    ask: (n: number) => Promise<Answer>,
-    countMax?: number,
-    limitMs = forMs
-  ): Promise<[Figure, Load]> => {
-    const cpuMs = target.cpuMs()
-    const done = await load.pump(flying, limitMs, ask, countMax)
-    const cpuUs = ((target.cpuMs() - cpuMs) / done.done) * 1e3
-    const { p50Ms, p99Ms, failed } = done
-    const also = { p50Ms, p99Ms, ...(Number.isNaN(cpuUs) ? {} : { cpuUs }), ...(failed === 0 ? {} : { failed }) }
-    return [{ name, unit: 'per s', value: done.perSecond, also }, done]
-  }
+async function measure(target: Target): Promise<Figure[]> {
   let created = 0
-  const [first] = await timed('first creates', inFlight, () => target.create(created++), firstCreates, firstMsMax)
-  const [creates] = await timed('create', inFlight, () => target.create(created++))
-  const [gets] = await timed('get', inFlight, n => target.get(n % created))
-  const [lists, listed] = await timed('list of 2 MB', listInFlight, () => target.list())
+  const [first] = await timed(target, 'first creates', inFlight, () => target.create(created++), firstCreates, firstMsMax)
+  const [creates] = await timed(target, 'create', inFlight, () => target.create(created++))
+  const [gets] = await timed(target, 'get', inFlight, n => target.get(n % created))
+  const [lists, listed] = await timed(target, 'list of 2 MB', listInFlight, () => target.list())
   const figures: Figure[] = [first, creates, gets, { ...lists, also: { ...lists.also, megabytes: listed.bytes / listed.done / 1e6 } }]
-  figures.push((await timed('merge-patch', inFlight, n => target.patch(n % created)))[0])
-  figures.push((await timed('apply', inFlight, n => target.apply(n % created)))[0])
+  figures.push((await timed(target, 'merge-patch', inFlight, n => target.patch(n % created)))[0])
+  figures.push((await timed(target, 'apply', inFlight, n => target.apply(n % created)))[0])
   let events = 0
   for (const crowd of crowds) figures.push(await fanOut(target, crowd, () => target.event(events++)))
-  if (target.remove !== undefined) figures.push((await timed('delete', inFlight, target.remove, created))[0])
+  if (target.remove !== undefined) figures.push((await timed(target, 'delete', inFlight, target.remove, created))[0])
   return figures
 }
 
-async function fanOut(target: Target, crowd: number, event: () => Promise<Answer>): Promise<Figure> {
+export async function fanOut(
+  target: Pick<Target, 'load' | 'cpuMs' | 'watchPath'>,
+  crowd: number,
+  event: (n: number) => Promise<Answer>,
+  events = watchEvents
+): Promise<Figure> {
   const watching = new HttpLoad(target.load.credentials)
   try {
     const watchers = await watching.watch(crowd, await target.watchPath())
     const cpuMs = target.cpuMs()
     const startMs = performance.now()
-    await target.load.pump(watchWriters, watchTimeoutMs, event, watchEvents)
-    const whole = await watchers.reach(crowd * watchEvents, watchTimeoutMs)
+    await target.load.pump(watchWriters, watchTimeoutMs, event, events)
+    const whole = await watchers.reach(crowd * events, watchTimeoutMs)
     const tookMs = performance.now() - startMs
     const cpuUs = ((target.cpuMs() - cpuMs) / watchers.lines) * 1e3
-    const also = { ...(Number.isNaN(cpuUs) ? {} : { cpuUs }), ...(whole ? {} : { missing: crowd * watchEvents - watchers.lines }) }
+    const also = { ...(Number.isNaN(cpuUs) ? {} : { cpuUs }), ...(whole ? {} : { missing: crowd * events - watchers.lines }) }
     return { name: `watch deliveries, ${crowd} watchers`, unit: 'per s', value: (watchers.lines / tookMs) * 1e3, also }
   } finally {
     watching.close()

@@ -30,7 +30,8 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   checkout: async () => (await import('./checkout.js')).checkout,
   failover: async () => (await import('./failover.js')).failover,
   machines: async () => (await import('./machines.js')).machines,
-  elections: async () => (await import('./elections.js')).elections
+  elections: async () => (await import('./elections.js')).elections,
+  starvation: async () => (await import('./starvation.js')).starvation
 }
 /** Reports by itself, beside a peer of its own. */
 const wire = fileURLToPath(new URL('./wire.js', import.meta.url))

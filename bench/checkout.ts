@@ -3,9 +3,8 @@
 // Whole runs of one commit differ by a quarter on a shared machine. So both clusters are up at once and take short turns, each turn gives one
 // ratio, and the figure is their median. Clusters are started anew for each round, since each compiles its code a little differently.
 
-import * as path from 'node:path'
 import { targetOf } from './api.js'
-import { ClusterProcess } from './cluster-process.js'
+import { ClusterProcess, commandOf } from './cluster-process.js'
 import { type Answer, credentialsOf, HttpLoad } from './http-load.js'
 import { inTurn, median, type Pair } from './measure.js'
 import type { Figure, Scenario } from './scenario.js'
@@ -34,10 +33,7 @@ export const checkout: Scenario = {
   marks: [],
   async run({ against }) {
     if (against === undefined) throw new Error('name a checkout that is built: npm run bench -- --against ../before')
-    const starts: Pair<() => Promise<ClusterProcess>> = [
-      () => ClusterProcess.start(),
-      () => ClusterProcess.startBy(path.resolve(against, 'dist/bundle/kabuki.js'), [])
-    ]
+    const starts: Pair<() => Promise<ClusterProcess>> = [() => ClusterProcess.start(), () => ClusterProcess.startBy(commandOf(against), [])]
     const turns = new Map<string, Pair<number>[]>(['start', ...Object.keys(verbs)].map(name => [name, []]))
     for (let round = 0; round < rounds; round++) {
       for (let turn = 0; turn < startsPerRound; turn++) turns.get('start')?.push(await inTurn(starts, round + turn, readyMs))

@@ -4,12 +4,15 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { callControl, controlSocketPath } from '../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../lib/kubernetes/health/index.js'
 import { processorMs } from './processor.js'
 
 export const ownCommand = fileURLToPath(new URL('../bundle/kabuki.js', import.meta.url))
+export const commandOf = (checkout: string): string => path.resolve(checkout, 'dist/bundle/kabuki.js')
+const warmUpMs = 3_000
 const portFirst = 21_000
 const portSpan = 8_000
 const stopTimeoutMs = 10_000
@@ -35,13 +38,14 @@ export class ClusterProcess {
     return ClusterProcess.startBy(ownCommand, options)
   }
 
-  /** By the `kabuki` command of any checkout. */
+  /** By the `kabuki` command of any checkout, on the Node that runs the bench. */
   static async startBy(command: string, options: readonly string[], env = process.env): Promise<ClusterProcess> {
     const dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
     const port = String(portFirst + Math.floor(Math.random() * portSpan))
     const startedMs = performance.now()
     const args = ['up', '--output', 'json', '--data-dir', dataDir, '--port', port, ...options]
-    const child = spawn(command, args, { env, stdio: ['ignore', 'pipe', 'inherit'] })
+    const PATH = [path.dirname(process.execPath), env.PATH].join(path.delimiter) // The command takes `node` from there.
+    const child = spawn(command, args, { env: { ...env, PATH }, stdio: ['ignore', 'pipe', 'inherit'] })
     const said = await new Promise<string>((resolve, reject) => {
       let text = ''
       child.on('error', reject)
@@ -91,11 +95,18 @@ export class ClusterProcess {
 }
 
 /** Runs `use` on a cluster of its own, which is stopped whatever becomes of it. */
-export async function withCluster<R>(options: readonly string[], use: (cluster: ClusterProcess) => Promise<R>): Promise<R> {
-  const cluster = await ClusterProcess.start(...options)
+export async function withCluster<R>(
+  options: readonly string[],
+  use: (cluster: ClusterProcess) => Promise<R>,
+  command = ownCommand
+): Promise<R> {
+  const cluster = await ClusterProcess.startBy(command, options)
   try {
     return await use(cluster)
   } finally {
     await cluster.stop()
   }
 }
+
+/** Before starts are timed: on another Node than the build's, the first cluster leaves the code caches for the next. */
+export const warmUp = (): Promise<void> => withCluster(['--ephemeral'], () => sleep(warmUpMs))

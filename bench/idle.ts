@@ -13,8 +13,8 @@ export const idle: Scenario = {
   name: 'idle',
   what: `3 stores, 3 nodes, no work: over ${measureMs / 1000} s, ${settleMs / 1000} s and ${settledMs / 1000} s after it was ready`,
   marks: [
-    { figure: 'memory', at: 'most', value: 250 },
-    { figure: 'processor', at: 'most', value: 5 }
+    { figure: 'memory', at: 'most', value: 200 },
+    { figure: 'processor', at: 'most', value: 3 }
   ],
   run: () =>
     withCluster(['--ephemeral'], async cluster => {

@@ -23,6 +23,7 @@ export interface Result {
   readonly ratio: number | undefined
   readonly target: string
   readonly reached: boolean | undefined
+  readonly also?: Readonly<Record<string, number>>
 }
 
 export const quantile = (values: readonly number[], q: number): number => {

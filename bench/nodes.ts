@@ -1,13 +1,13 @@
 // nodes: a cluster of a thousand nodes whose containers are simulated: its start, its memory, ten pods on each, and what it costs idle.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type ClusterProcess, withCluster } from './cluster-process.js'
+import { type ClusterProcess, commandOf, warmUp, withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
-import { residentBytes } from './processor.js'
-import type { Figure, Scenario, Settings } from './scenario.js'
+import { peakBytes, residentBytes } from './processor.js'
+import { type Figure, inRounds, type Scenario } from './scenario.js'
 
 const podsPerNode = 10
-const pollMs = 250
+const rounds = 3
 const timeoutMs = 900_000
 const settleMs = 30_000
 const measureMs = 30_000
@@ -15,30 +15,58 @@ const path = '/apis/apps/v1/namespaces/default/deployments'
 
 export const nodes: Scenario = {
   name: 'nodes',
-  what: `1,000 simulated nodes (--long: 5,000) until all are Ready; a Deployment of ${podsPerNode} pods a node until all run; then nothing`,
+  what: `1,000 simulated nodes until all are Ready; a Deployment of ${podsPerNode} pods a node until all run; then nothing. Median of ${rounds} clusters, and with --long one of 5,000 nodes; peer: the checkout of --against`,
   marks: [
     { figure: 'start to ready', at: 'most', value: 20 },
-    { figure: 'memory', at: 'most', value: 1500 },
     { figure: 'pods running', at: 'most', value: 30 },
-    { figure: 'processor', at: 'most', value: 50 }
+    { figure: 'pods running', at: 'least', value: 3, of: 'ratio' },
+    { figure: 'processor time a pod', at: 'least', value: 3, of: 'ratio' },
+    { figure: 'peak memory', at: 'most', value: 1000 },
+    { figure: 'processor', at: 'most', value: 50 },
+    { figure: '5,000 nodes: start to ready', at: 'most', value: 20 },
+    { figure: '5,000 nodes: peak memory', at: 'most', value: 4000 },
+    { figure: '5,000 nodes: processor time a pod, to that of 1,000', at: 'most', value: 1.3 }
   ],
-  run({ long }: Settings) {
-    const count = long ? 5000 : 1000
-    return withCluster(['--ephemeral', '--runtime', 'simulated', '--nodes', String(count)], async cluster => {
-      const start = { name: 'start to ready', unit: 's', value: cluster.readyMs / 1e3, also: { cpuS: cluster.cpuMs() / 1e3 } }
-      const memory = { name: 'memory', unit: 'MB resident', value: residentBytes(cluster.pid) / 1e6 }
-      const pods = await deployed(cluster, count * podsPerNode)
-      await sleep(settleMs)
-      const [cpuMs, startMs] = [cluster.cpuMs(), performance.now()]
-      await sleep(measureMs)
-      const share = (100 * (cluster.cpuMs() - cpuMs)) / (performance.now() - startMs)
-      const full = { name: 'memory with pods', unit: 'MB resident', value: residentBytes(cluster.pid) / 1e6 }
-      return [start, memory, pods, full, { name: 'processor', unit: '% of a core', value: share }]
-    })
+  async run({ long, against }) {
+    await warmUp()
+    const theirs = against === undefined ? undefined : () => measure(1000, false, commandOf(against))
+    const figures = await inRounds(rounds, round => measure(1000, round === 0), theirs)
+    if (!long) return figures
+    const large = await measure(5000, true)
+    const cost = (all: readonly Figure[]): number => all.find(({ name }) => name === 'processor time a pod')?.value ?? Number.NaN
+    large.push({ name: 'processor time a pod, to that of 1,000', unit: 'times', value: cost(large) / cost(figures) })
+    return [...figures, ...large.map(figure => ({ ...figure, name: `5,000 nodes: ${figure.name}` }))]
   }
 }
 
-export async function deployed(cluster: ClusterProcess, replicas: number, name = 'web'): Promise<Figure> {
+/** `idles`: it is also measured at rest, which takes a minute. */
+function measure(count: number, idles: boolean, command?: string): Promise<Figure[]> {
+  const use = async (cluster: ClusterProcess): Promise<Figure[]> => {
+    const [startCpuMs, bytes] = [cluster.cpuMs(), residentBytes(cluster.pid)]
+    const pods = await deployed(cluster, count * podsPerNode)
+    const costs: Figure[] = [
+      { name: 'start to ready', unit: 's', value: cluster.readyMs / 1e3, also: { cpuUs: startCpuMs * 1e3 } },
+      { name: 'memory', unit: 'MB resident', value: bytes / 1e6 },
+      pods,
+      { name: 'processor time a pod', unit: 'µs', value: ((cluster.cpuMs() - startCpuMs) * 1e3) / (count * podsPerNode) },
+      { name: 'peak memory', unit: 'MB resident', value: peakBytes(cluster.pid) / 1e6 }
+    ]
+    return [...costs.map((figure): Figure => ({ ...figure, isCost: true })), ...(idles ? await atRest(cluster) : [])]
+  }
+  return withCluster(['--runtime', 'simulated', '--nodes', String(count)], use, command)
+}
+
+async function atRest(cluster: ClusterProcess): Promise<Figure[]> {
+  await sleep(settleMs)
+  const [cpuMs, startMs] = [cluster.cpuMs(), performance.now()]
+  await sleep(measureMs)
+  return [
+    { name: 'memory with pods', unit: 'MB resident', value: residentBytes(cluster.pid) / 1e6 },
+    { name: 'processor', unit: '% of a core', value: (100 * (cluster.cpuMs() - cpuMs)) / (performance.now() - startMs) }
+  ]
+}
+
+export async function deployed(cluster: ClusterProcess, replicas: number, name = 'web', pollMs = 250): Promise<Figure> {
   const load = new HttpLoad(credentialsOf(cluster.kubeconfig), 1)
   const labels = { app: name }
   const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }

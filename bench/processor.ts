@@ -22,8 +22,13 @@ export function threadMs(pid: number, name: string): number {
   return named.reduce((sum, thread) => sum + Number.parseInt(read(thread, 'schedstat'), 10) / 1e6, 0)
 }
 
-export function residentBytes(pid: number): number {
-  const kibibytes = /VmRSS:\s+(\d+) kB/.exec(fs.readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]
+export const residentBytes = (pid: number): number => statusBytes(pid, 'VmRSS')
+
+/** The most that was resident since its start. */
+export const peakBytes = (pid: number): number => statusBytes(pid, 'VmHWM')
+
+function statusBytes(pid: number, field: string): number {
+  const kibibytes = new RegExp(`${field}:\\s+(\\d+) kB`).exec(fs.readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]
   return Number(kibibytes) * 1024
 }
 

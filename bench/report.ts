@@ -12,13 +12,25 @@ const figure = (value: number | undefined): string =>
 
 const verdict = ({ reached }: Result): string => (reached === undefined ? '' : reached ? 'yes' : 'no')
 
+type Column = readonly [title: string, cell: (result: Result) => string]
+
+const columns: readonly Column[] = [
+  ['what', ({ name }) => name],
+  ['unit', ({ unit }) => unit],
+  ['ours', ({ ours }) => figure(ours)],
+  ['peer', ({ peer }) => figure(peer)],
+  ['ratio', ({ ratio }) => figure(ratio)],
+  ['target', ({ target }) => target],
+  ['reached', verdict],
+  ['µs of processor each', ({ also }) => figure(also?.cpuUs)],
+  ["the peer's", ({ also }) => figure(also?.peerCpuUs)]
+]
+
+/** Without the columns that are empty. */
 function table(results: readonly Result[]): string {
-  const head = '| what | unit | ours | peer | ratio | target | reached |\n|---|---|---|---|---|---|---|\n'
-  const rows = results.map(
-    result =>
-      `| ${result.name} | ${result.unit} | ${figure(result.ours)} | ${figure(result.peer)} | ${figure(result.ratio)} | ${result.target} | ${verdict(result)} |`
-  )
-  return `${head}${rows.join('\n')}\n`
+  const shown = columns.filter(([, cell]) => results.some(result => cell(result) !== ''))
+  const row = (text: (column: Column) => string): string => `| ${shown.map(text).join(' | ')} |\n`
+  return [row(([title]) => title), row(() => '---'), ...results.map(result => row(([, cell]) => cell(result)))].join('')
 }
 
 /** What the numbers were measured on: processors, memory, runtime, and how busy it was besides. */

@@ -1,28 +1,30 @@
 // start: how long `kabuki up` takes from the start of the process until the API serves and every node is Ready.
 
-import { ClusterProcess } from './cluster-process.js'
-import { median, quantile } from './measure.js'
-import type { Scenario } from './scenario.js'
+import { type ClusterProcess, warmUp, withCluster } from './cluster-process.js'
+import { type Figure, inRounds, type Scenario } from './scenario.js'
+import { hasUpstream, withUpstream } from './upstream.js'
 
-const starts = 10
+const rounds = { ephemeral: 10, beside: 5 }
 
 export const start: Scenario = {
   name: 'start',
-  what: 'kabuki up --ephemeral: 3 stores, 1 apiserver, scheduler, controllers, 3 nodes Ready',
-  marks: [{ figure: 'start to ready', at: 'most', value: 1000 }],
+  what: 'kabuki up: 3 stores, 1 apiserver, scheduler, controllers, 3 nodes Ready; peer: kube-apiserver with one etcd, until /readyz',
+  marks: [
+    { figure: 'start to ready, --ephemeral', at: 'most', value: 1000 },
+    { figure: 'start to ready', at: 'least', value: 6, of: 'ratio' }
+  ],
   async run() {
-    const readyMs: number[] = []
-    const cpuMs: number[] = []
-    for (let each = 0; each < starts; each++) {
-      const cluster = await ClusterProcess.start('--ephemeral')
-      readyMs.push(cluster.readyMs)
-      cpuMs.push(cluster.cpuMs())
-      await cluster.stop()
-    }
-    const also = { leastMs: Math.min(...readyMs), mostMs: Math.max(...readyMs) }
+    await warmUp()
+    const [ephemeral, onDisk] = [started('start to ready, --ephemeral'), started('start to ready')]
     return [
-      { name: 'start to ready', unit: 'ms', value: median(readyMs), also },
-      { name: 'processor time of a start', unit: 'ms', value: quantile(cpuMs, 0.5) }
+      ...(await inRounds(rounds.ephemeral, () => withCluster(['--ephemeral'], ephemeral))),
+      ...(await inRounds(rounds.beside, () => withCluster([], onDisk), hasUpstream() ? () => withUpstream(onDisk) : undefined))
     ]
   }
 }
+
+const started =
+  (name: string) =>
+  async (server: Pick<ClusterProcess, 'readyMs' | 'cpuMs'>): Promise<Figure[]> => [
+    { name, unit: 'ms', value: server.readyMs, isCost: true, also: { cpuUs: server.cpuMs() * 1e3 } }
+  ]

@@ -18,7 +18,7 @@ const logName = 'kube-apiserver.log'
 const portFirst = 33_000
 const portSpan = 1_000
 const readyTimeoutMs = 30_000
-const pollMs = 200
+const pollMs = 50
 
 /** Requests a second that no client reaches. */
 export const unlimitedRate = 5_000
@@ -34,26 +34,29 @@ const clientOptions = (kubeconfig: string): string[] => [
 
 export const isInstalled = (program: string): boolean => spawnSync(program, ['--version']).status === 0
 
+export const hasUpstream = (): boolean => isInstalled('etcd') && isInstalled(upstreamServer)
+
 /** Without its limit of requests. */
 export const startScheduler = (kubeconfig: string): ChildProcess => spawn(upstreamScheduler, clientOptions(kubeconfig), { stdio: 'ignore' })
 
 export class Upstream {
   readonly kubeconfig: string
+  /** From the start of its programs until the API server said that it is ready. */
+  readyMs = Number.NaN
   readonly #children: ChildProcess[]
   readonly #directory: string
+  readonly #kill = (): void => this.signal('SIGKILL')
 
   private constructor(directory: string, children: ChildProcess[]) {
     this.#directory = directory
     this.kubeconfig = path.join(directory, 'kubeconfig')
     this.#children = children
-    process.once('exit', () => {
-      for (const child of children) child.kill('SIGKILL') // Whatever the bench died of.
-    })
+    process.once('exit', this.#kill) // Whatever the bench died of.
   }
 
   /** Undefined: its programs are not on the PATH. With `etcdServers` it starts no etcd of its own. */
   static async start({ hasControllers = false, etcdServers = '' } = {}): Promise<Upstream | undefined> {
-    if (!isInstalled('etcd') || !isInstalled(upstreamServer)) return undefined
+    if (!hasUpstream()) return undefined
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-upstream-'))
     const ports: number[] = []
     for (let port = portFirst + Math.floor(Math.random() * portSpan); ports.length < 3; port = (ports.at(-1) as number) + 1)
@@ -64,6 +67,7 @@ export class Upstream {
     const stdio: StdioOptions = ['ignore', 'ignore', fs.openSync(path.join(directory, logName), 'w')]
     const admission = hasControllers ? [] : ['--disable-admission-plugins=ServiceAccount'] // Only a controller makes accounts.
     const etcd = etcdServers || `http://127.0.0.1:${client}`
+    const startedMs = performance.now()
     const upstream = new Upstream(directory, [
       ...(etcdServers === '' ? [spawn('etcd', etcdOptions(directory, etcd, `http://127.0.0.1:${peer}`), { stdio: 'ignore' })] : []),
       spawn(upstreamServer, [...serverOptions(directory, pki, api, etcd), ...admission], { stdio })
@@ -71,6 +75,7 @@ export class Upstream {
     writeKubeconfig(upstream.kubeconfig, { cluster: 'upstream', user: 'admin', server, caPem: pki.caPem, client: pki.admin })
     try {
       await upstream.#ready()
+      upstream.readyMs = performance.now() - startedMs
       if (hasControllers) upstream.#startControllers()
       return upstream
     } catch (error) {
@@ -99,6 +104,7 @@ export class Upstream {
 
   async stop(): Promise<void> {
     await Promise.all(this.#children.map(end))
+    process.off('exit', this.#kill)
     fs.rmSync(this.#directory, { recursive: true, force: true })
   }
 
@@ -124,6 +130,16 @@ export class Upstream {
     }
     const log = fs.readFileSync(path.join(this.#directory, logName), 'utf8').trimEnd().split('\n')
     throw new Error(`kube-apiserver did not get ready: ${log.at(-1)}`)
+  }
+}
+
+/** Runs `use` on an API server of its own, which is stopped whatever becomes of it. Ask `hasUpstream` first. */
+export async function withUpstream<R>(use: (upstream: Upstream) => Promise<R>): Promise<R> {
+  const upstream = (await Upstream.start()) as Upstream
+  try {
+    return await use(upstream)
+  } finally {
+    await upstream.stop()
   }
 }
 

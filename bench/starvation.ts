@@ -1,0 +1,56 @@
+// starvation: a cluster on a machine that is busy with other things. It may be slow, but nothing in it may fall over.
+
+import { spawn } from 'node:child_process'
+import * as fs from 'node:fs'
+import * as os from 'node:os'
+import * as path from 'node:path'
+import { type ClusterProcess, withCluster } from './cluster-process.js'
+import { answered, credentialsOf, HttpLoad } from './http-load.js'
+import { deployed } from './nodes.js'
+import type { Figure, Scenario } from './scenario.js'
+import { end } from './upstream.js'
+
+const busyPerCore = 20
+const nodes = 300
+const pods = 3_000
+const pollMs = 5_000
+const counted = ['lost leases', 'elections of the store', 'restarts', 'nodes not Ready'] as const
+
+export const starvation: Scenario = {
+  name: 'starvation',
+  what: `beside ${busyPerCore} busy processes for each core: the start of ${nodes} simulated nodes, and a Deployment of 3,000 pods until all run`,
+  marks: counted.map(figure => ({ figure, at: 'most', value: 0 })),
+  async run() {
+    const loop = `while kill -0 ${process.pid}; do :; done` // Ends with the bench, whatever that dies of.
+    const busy = Array.from({ length: busyPerCore * os.availableParallelism() }, () => spawn('sh', ['-c', loop], { stdio: 'ignore' }))
+    const relieve = () => Promise.all(busy.map(end))
+    try {
+      return await withCluster(['--runtime', 'simulated', '--nodes', String(nodes)], async cluster => {
+        const running = await deployed(cluster, pods, 'web', pollMs)
+        await relieve()
+        return [{ name: 'start to ready', unit: 's', value: cluster.readyMs / 1e3 }, running, ...(await mishaps(cluster))]
+      })
+    } finally {
+      await relieve()
+    }
+  }
+}
+
+/** Since the cluster's start. */
+async function mishaps(cluster: ClusterProcess): Promise<Figure[]> {
+  const logs = fs.readdirSync(path.join(cluster.dataDir, 'logs'), { recursive: true, withFileTypes: true }).filter(one => one.isFile())
+  const lines = logs.flatMap(({ parentPath, name }) => fs.readFileSync(path.join(parentPath, name), 'utf8').split('\n'))
+  const logged = (pattern: RegExp): number => lines.filter(line => pattern.test(line)).length
+  const { actors } = await cluster.status()
+  const load = new HttpLoad(credentialsOf(cluster.kubeconfig), 1)
+  const events = await load.request('GET', '/api/v1/events?fieldSelector=reason=NodeNotReady,involvedObject.kind=Node')
+  load.close()
+  const counts: Record<(typeof counted)[number], number> = {
+    // A controller manager campaigns again, a scheduler ends.
+    'lost leases': logged(/"stopped leading"|"child died".*leadership lost/),
+    'elections of the store': logged(/"became leader"/) - 1,
+    restarts: actors.reduce((sum, { restarts }) => sum + restarts, 0),
+    'nodes not Ready': JSON.parse(answered(events).body.toString()).items.length
+  }
+  return counted.map(name => ({ name, unit: 'in all', value: counts[name] }))
+}
