@@ -23,8 +23,21 @@ export function podsToRemove(replicaSet: ReplicaSet, active: readonly Pod[], rel
     const node = pod.spec.nodeName ?? ''
     onNode.set(node, (onNode.get(node) ?? 0) + 1)
   }
-  const ranked = [...active].sort(deletionOrder(pod => onNode.get(pod.spec.nodeName ?? '') ?? 0, nowMs))
-  return ranked.slice(0, Math.min(surplus, burstReplicas))
+  const order = deletionOrder(pod => onNode.get(pod.spec.nodeName ?? '') ?? 0, nowMs)
+  return firstBurst(active, order).slice(0, surplus)
+}
+
+/** In order. To sort tens of thousands for each burst would take seconds of the thread that renews the manager's Lease. */
+function firstBurst(pods: readonly Pod[], order: (a: Pod, b: Pod) => number): Pod[] {
+  const first: Pod[] = []
+  let last: Pod | undefined
+  for (const pod of pods) {
+    if (last === undefined || order(pod, last) < 0) first.push(pod)
+    if (first.length < 2 * burstReplicas) continue
+    first.sort(order).length = burstReplicas
+    last = first.at(-1)
+  }
+  return first.sort(order).slice(0, burstReplicas)
 }
 
 export function replicaSetStatus(

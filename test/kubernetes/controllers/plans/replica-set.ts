@@ -3,7 +3,13 @@
 import t from 'tap'
 import { planClaim } from '../../../../lib/kubernetes/controllers/pods/claim.js'
 import { slowStart } from '../../../../lib/kubernetes/controllers/pods/pod-control.js'
-import { isPodActive, isPodAvailable, isPodReady, nextAvailableMs } from '../../../../lib/kubernetes/controllers/pods/pod-state.js'
+import {
+  deletionOrder,
+  isPodActive,
+  isPodAvailable,
+  isPodReady,
+  nextAvailableMs
+} from '../../../../lib/kubernetes/controllers/pods/pod-state.js'
 import { PodTally } from '../../../../lib/kubernetes/controllers/replica-set/pod-tally.js'
 import { podsToCreate, podsToRemove, replicaSetStatus } from '../../../../lib/kubernetes/controllers/replica-set/replica-set-plan.js'
 import type { Pod } from '../../../../lib/kubernetes/kinds/index.js'
@@ -37,6 +43,16 @@ t.test('the order in which surplus pods go', async t => {
   }
   const crowd = [pod('a', { ready: 10, node: 'n2' }), pod('b', { ready: 10, node: 'n1' }), pod('c', { ready: 10, node: 'n1' })]
   t.hasStrict(podsToRemove(replicaSet(2), crowd, crowd, nowMs), [{ metadata: { name: 'b' } }], 'doubled up on a node first')
+})
+
+t.test('of thousands of surplus pods those go that are first when all are sorted', async t => {
+  const random = seededRandom(33)
+  const traits = () => ({ age: 1 + integerBelow(random, 5000), restarts: integerBelow(random, 2), cost: String(integerBelow(random, 3)) })
+  const pods = Array.from({ length: 3000 }, (_, n) => pod(`p${n}`, traits()))
+  const names = (some: readonly Pod[]): string => some.map(({ metadata }) => metadata.name).join()
+  const sorted = [...pods].sort(deletionOrder(() => 0, nowMs))
+  t.equal(names(podsToRemove(replicaSet(3), pods, [], nowMs)), names(sorted.slice(0, 500)))
+  t.equal(names(podsToRemove(replicaSet(2990), pods, [], nowMs)), names(sorted.slice(0, 10)))
 })
 
 t.test('how many pods to create, in which batches', async t => {
