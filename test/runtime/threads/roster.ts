@@ -10,8 +10,6 @@ import * as castRoster from '../actor/host-roster.js'
 export interface TroubleProtocol {
   /** Never ends its turn. */
   hang(): void
-  /** Asks another, and then takes no turn until that has long timed out. */
-  dawdle(to: string): void
   /** Holds its thread for that long. */
   stall(ms: number): void
   /** Keeps that many objects more, a turn each. */
@@ -68,10 +66,6 @@ const trouble: Actor<TroubleProtocol, void, State> = {
   on: {
     hang() {
       for (;;);
-    },
-    dawdle(ctx, state, to) {
-      for (let i = 0; i < 16; i++) ctx.run(asking(to as Ref<TroubleProtocol>, 500, state.outcomes)) // A whole batch leaves at once.
-      ctx.tell(ctx.self, 'stall', 1_500)
     },
     stall: (_ctx, _state, ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
     hoard(ctx, state, turns) {

@@ -166,9 +166,11 @@ test('a thread that is behind reads the answers that have come before their asks
   }
   await h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks: 1, tells: 0, timeoutMs })
   await h.until('the link is there', async () => (await tally()).answered === 1)
-  await h.runtime.call(sender, timeoutMs, 'dawdle', b)
-  await h.until('all are over', async () => Object.values(await tally()).reduce((sum, count) => sum + count) === 17)
-  t.strictSame(await tally(), { answered: 17 })
+  await h.pause({ thread: b })
+  await h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks: 1, tells: 0, timeoutMs: 1_000 })
+  await Promise.all([h.runtime.call(sender, timeoutMs, 'stall', 2_000), h.pass(100).then(() => h.resume({ thread: b }))])
+  await h.until('all are over', async () => Object.values(await tally()).reduce((sum, count) => sum + count) === 2)
+  t.strictSame(await tally(), { answered: 2 })
 })
 
 test('what cannot be packed fails its sender, and the link goes on', async (t, h) => {
