@@ -260,6 +260,7 @@ export class Core {
     this.hintTicks = noTicks
     this.votes.clear()
     this.progress.clear()
+    this.needsSnapshot = false
     this.transfer = null
     this.handOverTick = 0
     this.leaseUntilMs = 0
