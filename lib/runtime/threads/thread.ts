@@ -307,7 +307,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     if (this.#early.isEmpty) for (const envelope of envelopes) dispatcher.deliver(envelope)
     else for (const envelope of envelopes) if (!this.#early.keep(envelope)) dispatcher.deliver(envelope)
     dispatcher.drain(turnsPerDrain)
-    this.#ran()
+    this.#ran(this.#network.backlog.mayGather)
   }
 
   pending(): void {
@@ -372,13 +372,13 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     this.#ran()
   }
 
-  #ran(): void {
+  #ran(isGathering = false): void {
     const { dispatcher } = this
     this.#inside = false
-    this.#leave()
+    if (!isGathering) this.#leave()
     if (this.#unsent.tell(dispatcher)) this.#leave()
     this.#control[busyAt] = 0
-    if (dispatcher.runnable) this.#schedule()
+    if (dispatcher.runnable || isGathering) this.#schedule()
     this.#alarm.set(dispatcher.dueMs('real'), dispatcher.dueMs('cluster'))
     if (this.#empty) setImmediate(() => this.#empty && this.#options.exit('empty')) // After the main thread was answered.
   }

@@ -57,6 +57,7 @@ t.test('a link says what waits on it as soon as it is posted, before any turn of
   const taken = new Map<number, () => void>()
   const events = {
     received: (_envelopes: Envelope[], link: Link) => void setImmediate(taken.get(link.peer) as () => void),
+    backlog: { isBehind: false },
     pending: () => undefined,
     unsendable: (_envelope: Envelope, error: unknown) => t.fail(String(error)),
     closed: () => undefined

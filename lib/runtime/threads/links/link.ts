@@ -13,8 +13,13 @@ import { Codec, type Packed } from './codec.js'
 
 /** Measured: uncapped, the two threads never overlap; at 16 they do, at least cost. */
 const envelopesPerBatch = 16
+/** Of a thread that is behind (backlog.ts). */
+const gatheredEnvelopesMax = 128
 const batchesMax = 4096
 const bytesMax = 64 << 20
+
+/** A larger batch counts as several, so that the window holds no more envelopes for it. */
+const batchesOf = (envelopes: readonly Envelope[]): number => Math.ceil(envelopes.length / envelopesPerBatch)
 
 /** Three counters a direction (modulo 2^32): batches and bytes taken by the receiver; behind those of both, batches posted. */
 export const linkStateBytes = 24
@@ -29,6 +34,7 @@ export interface LinkSide {
 const refusable = ({ kind }: Envelope): boolean => kind === 'tell' || kind === 'ask' || kind === 'open'
 
 export interface LinkEvents {
+  readonly backlog: { readonly isBehind: boolean }
   received(envelopes: Envelope[], link: Link): void
   /** Envelopes wait to be flushed. */
   pending(): void
@@ -72,8 +78,9 @@ export class Link {
   send(envelope: Envelope): boolean {
     if (this.#closed || (refusable(envelope) && this.#full())) return false
     this.#out.push(envelope)
-    if (this.#out.length >= envelopesPerBatch) this.flush()
-    else if (this.#out.length === 1) this.#events.pending()
+    const { length } = this.#out
+    if (length === 1) this.#events.pending()
+    else if (length % envelopesPerBatch === 0 && (length >= gatheredEnvelopesMax || !this.#events.backlog.isBehind)) this.flush()
     return true
   }
 
@@ -88,11 +95,11 @@ export class Link {
       return this.#renew(out)
     }
     this.posts++
-    this.#sentBatches = (this.#sentBatches + 1) | 0
+    this.#sentBatches = (this.#sentBatches + batchesOf(out)) | 0
     this.#sentBytes = (this.#sentBytes + packed.length) | 0
     if (typeof packed === 'string') this.#port.postMessage(packed)
     else this.#port.postMessage(packed, [packed.buffer])
-    Atomics.add(this.#posted, this.#side, 1)
+    Atomics.add(this.#posted, this.#side, batchesOf(out))
   }
 
   /** Whether a batch was posted that was not taken yet. */
@@ -131,8 +138,9 @@ export class Link {
       this.#incoming = new Codec()
       return
     }
-    this.#events.received(this.#incoming.unpack(packed), this)
-    Atomics.add(this.#theirs, 0, 1)
+    const envelopes = this.#incoming.unpack(packed)
+    this.#events.received(envelopes, this)
+    Atomics.add(this.#theirs, 0, batchesOf(envelopes))
     Atomics.add(this.#theirs, 1, packed.length)
   }
 }

@@ -7,6 +7,7 @@
 import type { Activity, Envelope } from '../../actor/index.js'
 import { seededRandom } from '../../std/index.js'
 import type { Directory } from '../directory.js'
+import { Backlog } from './backlog.js'
 import { FaultyLinks, type Wire } from './faulty-links.js'
 import { Link, type LinkEvents, type LinkSide } from './link.js'
 import { linksOf, type NetworkFaults, noFaults } from './network-faults.js'
@@ -30,6 +31,7 @@ const awaitingRouteMax = 4096 // Envelopes to one address whose thread is not kn
 
 export class Network implements LinkEvents {
   faults: NetworkFaults = noFaults
+  readonly backlog = new Backlog()
   readonly #ordinal: number
   readonly #directory: Directory
   readonly #events: NetworkEvents
@@ -77,6 +79,7 @@ export class Network implements LinkEvents {
 
   flush(): void {
     for (const link of this.#links.values()) link.flush()
+    this.backlog.end()
   }
 
   link(peer: number, side: LinkSide): void {
@@ -100,6 +103,7 @@ export class Network implements LinkEvents {
   // What a link tells -------------------------------------------------------------------------------
 
   received(envelopes: Envelope[], link: Link): void {
+    this.backlog.begin()
     let last = ''
     for (const { kind, from } of envelopes) {
       if (kind === 'down') {

@@ -1,0 +1,35 @@
+// Backlog: when a thread gathers what it sends, and how large a link's batches are then.
+
+import { MessageChannel } from 'node:worker_threads'
+import t from 'tap'
+import { Backlog, gatheringMsMax, quickMsMax } from '../../../lib/runtime/threads/links/backlog.js'
+import { Link, linkStateBytes } from '../../../lib/runtime/threads/links/link.js'
+
+t.test('it gathers once its work is not quick, for a while, and no more when it has sent', async t => {
+  let nowMs = 0
+  const backlog = new Backlog(() => nowMs)
+  const table: [atMs: number, then: 'begin' | 'end', isBehind: boolean, mayGather: boolean][] = [
+    [0, 'begin', false, false],
+    [quickMsMax, 'begin', false, false],
+    [2 * quickMsMax, 'begin', true, true],
+    [gatheringMsMax, 'begin', true, false],
+    [gatheringMsMax, 'end', false, false],
+    [1000, 'begin', false, false]
+  ]
+  for (const [atMs, then, ...expected] of table) {
+    nowMs = atMs
+    backlog[then]()
+    t.strictSame([backlog.isBehind, backlog.mayGather], expected, `${then} at ${atMs} ms`)
+  }
+})
+
+t.test('a link posts 16 envelopes at a time, and 128 while its thread is behind', async t => {
+  for (const isBehind of [false, true]) {
+    const ignore = (): void => undefined
+    const side = { port: new MessageChannel().port1, state: new SharedArrayBuffer(linkStateBytes), side: 0 } as const
+    const link = new Link(1, side, { backlog: { isBehind }, received: ignore, pending: ignore, unsendable: ignore, closed: ignore })
+    for (let id = 0; id < 256; id++) link.send({ kind: 'tell', from: 'a', to: 'b', life: 0, id, type: 'hello', body: id, count: 0 })
+    t.equal(link.posts, isBehind ? 2 : 16)
+    link.close()
+  }
+})
