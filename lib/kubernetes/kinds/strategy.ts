@@ -13,7 +13,8 @@ import {
   generateName,
   pathSegmentFaults,
   validateMetadata,
-  validateMetadataUpdate
+  validateMetadataUpdate,
+  validateNames
 } from '../object/index.js'
 import type { Scale } from './autoscaling/scale.js'
 import type { Kind } from './kind.js'
@@ -28,7 +29,7 @@ export interface Creation {
 /** Makes a decoded and defaulted object ready to be stored for the first time. Returns its faults. */
 export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, creation: Creation): FieldError[] {
   const meta = object.metadata
-  for (const name of setByServer) delete meta[name]
+  wipeSystemFields(object)
   delete meta.resourceVersion
   if (kind.namespaced) meta.namespace ??= creation.namespace
   meta.uid = creation.uid
@@ -45,14 +46,14 @@ export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, crea
     ...(kind.validateNew?.(object) ?? [])
   ]
   // Kinds that take any name are told last that it must fit a path.
-  return faults.length > 0 ? faults : validateMetadata(meta, { namespaced, nameFaults: pathSegmentFaults })
+  return faults.length > 0 ? faults : validateNames(meta, pathSegmentFaults)
 }
 
 const setByServer = ['creationTimestamp', 'deletionGracePeriodSeconds', 'deletionTimestamp', 'selfLink', 'uid'] as const
 
 /** What a client says of these in a new object is not even remembered as written by it. */
 export function wipeSystemFields({ metadata }: ApiObject): void {
-  for (const name of setByServer) delete metadata[name]
+  for (const name of setByServer) if (name in metadata) delete metadata[name] // To delete what is not there is slow.
 }
 
 /** Makes a decoded and defaulted object ready to replace `old`. Returns its faults. `old` is not changed, but may be shared. */

@@ -122,7 +122,10 @@ export function pathText(steps: readonly (string | number)[]): string {
   return text
 }
 
-export const child = (path: string, ...names: readonly string[]): string => [...(path === '' ? [] : [path]), ...names].join('.')
+export function child(path: string, ...names: readonly string[]): string {
+  const rest = names.length === 1 ? (names[0] as string) : names.join('.')
+  return path === '' || names.length === 0 ? path + rest : `${path}.${rest}`
+}
 
 function fieldError(reason: FieldErrorReason, field: string, what: string, detail: string): FieldError {
   return { reason, field: field === '' ? '<nil>' : field, message: detail === '' ? what : `${what}: ${detail}` }

@@ -27,6 +27,7 @@ export { generateName, nameAlphabet, safeEncode } from './generate-name.js'
 export { goText, goType } from './go-text.js'
 export { jsonFault, parseJson } from './json-fault.js'
 export { type JsonPath, parseJsonPath } from './json-path.js'
+export { JsonWriter } from './json-writer.js'
 export {
   everything,
   formatLabelSelector,
@@ -73,6 +74,7 @@ export {
   validateAnnotations,
   validateMetadata,
   validateMetadataUpdate,
+  validateNames,
   withSortedNames
 } from './meta.js'
 export * from './names.js'

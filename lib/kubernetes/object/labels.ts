@@ -98,7 +98,8 @@ export function validateLabelSelector(object: LabelSelector | undefined, path: s
 
 export function validateLabels(labels: Readonly<Record<string, string>> | undefined, path: string): FieldError[] {
   const errors: FieldError[] = []
-  for (const [key, value] of Object.entries(labels ?? {})) {
+  for (const key in labels) {
+    const value = labels[key] as string
     for (const fault of qualifiedNameFaults(key)) addFault(errors, () => invalid(path, key, fault))
     for (const fault of labelValueFaults(value)) addFault(errors, () => invalid(path, value, fault))
   }

@@ -3,9 +3,9 @@
 // An update gives its manager what it changed; an application gives its manager what the configuration states, and takes nothing from others
 // unless forced (application.ts). Nobody owns an object's identity. (k8s.io/apimachinery/pkg/util/managedfields)
 
-import type { ApiObject, ManagedFieldsEntry } from './api-object.js'
+import type { ApiObject, ManagedFieldsEntry, ObjectMeta } from './api-object.js'
 import { addFault, at, child, type FieldError, invalid, tooLong } from './field.js'
-import { deepEqual } from './meta.js'
+import { deepEqual, setOwn, shallowCopy } from './meta.js'
 import { byteLength } from './names.js'
 import type { Schemas } from './schema.js'
 import {
@@ -127,8 +127,9 @@ export const isSameManager = (a: ManagedFieldsEntry, b: ManagedFieldsEntry): boo
 /** The entries themselves are nobody's. */
 export function withoutEntries(object: ApiObject): Record<string, unknown> {
   if (object.metadata.managedFields === undefined) return object as unknown as Record<string, unknown>
-  const { managedFields: _entries, ...metadata } = object.metadata
-  return { ...object, metadata }
+  const metadata: Record<string, unknown> = {}
+  for (const name in object.metadata) if (name !== 'managedFields') setOwn(metadata, name, object.metadata[name as keyof ObjectMeta])
+  return Object.assign(shallowCopy(object), { metadata }) as unknown as Record<string, unknown>
 }
 
 // The object's identity, and what the server alone writes.

@@ -46,7 +46,7 @@ export function cloneJson<T>(value: T): T {
   return copy as T
 }
 
-/** As `{ ...value }`, whose result V8 gives a shape of its own as soon as a property is added: that takes ten times as long. */
+/** As `{ ...value }`, for a copy that gets more properties: V8 is slow to add them to what was spread. */
 export function shallowCopy<T extends object>(value: T): T {
   const copy: Record<string, unknown> = {}
   for (const name in value) setOwn(copy, name, value[name])
@@ -81,13 +81,7 @@ export interface MetadataRule {
 
 /** Metadata of a new object, its name already generated (ValidateObjectMeta). */
 export function validateMetadata(meta: ObjectMeta, rule: MetadataRule, path = 'metadata'): FieldError[] {
-  const errors: FieldError[] = []
-  if (meta.generateName !== undefined && meta.generateName !== '') {
-    for (const fault of rule.nameFaults(meta.generateName, true))
-      addFault(errors, () => invalid(child(path, 'generateName'), meta.generateName, fault))
-  }
-  if (meta.name === undefined || meta.name === '') addFault(errors, () => required(child(path, 'name'), 'name or generateName is required'))
-  else for (const fault of rule.nameFaults(meta.name, false)) addFault(errors, () => invalid(child(path, 'name'), meta.name, fault))
+  const errors = validateNames(meta, rule.nameFaults, path)
   if (rule.namespaced) {
     if (meta.namespace === undefined || meta.namespace === '') addFault(errors, () => required(child(path, 'namespace')))
     else
@@ -96,6 +90,18 @@ export function validateMetadata(meta: ObjectMeta, rule: MetadataRule, path = 'm
     addFault(errors, () => forbidden(child(path, 'namespace'), 'not allowed on this type'))
   }
   return [...errors, ...validateCommon(meta, path)]
+}
+
+/** Of that, the name and the prefix that it was generated from. */
+export function validateNames(meta: ObjectMeta, nameFaults: MetadataRule['nameFaults'], path = 'metadata'): FieldError[] {
+  const errors: FieldError[] = []
+  const { name, generateName } = meta
+  if (generateName !== undefined && generateName !== '') {
+    for (const fault of nameFaults(generateName, true)) addFault(errors, () => invalid(child(path, 'generateName'), generateName, fault))
+  }
+  if (name === undefined || name === '') addFault(errors, () => required(child(path, 'name'), 'name or generateName is required'))
+  else for (const fault of nameFaults(name, false)) addFault(errors, () => invalid(child(path, 'name'), name, fault))
+  return errors
 }
 
 /** Metadata of an update (ValidateObjectMetaUpdate). Call `carryOverMetadata` before. */
@@ -135,7 +141,7 @@ export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, path =
 export function carryOverMetadata(meta: ObjectMeta, old: ObjectMeta): void {
   for (const field of ['creationTimestamp', 'generation'] as const) {
     if (old[field] === undefined) delete meta[field]
-    else Object.assign(meta, { [field]: old[field] })
+    else if (meta[field] !== old[field]) Object.assign(meta, { [field]: old[field] })
   }
   if (old.deletionTimestamp !== undefined) meta.deletionTimestamp = old.deletionTimestamp
   if (old.deletionGracePeriodSeconds !== undefined) meta.deletionGracePeriodSeconds ??= old.deletionGracePeriodSeconds
@@ -159,9 +165,11 @@ function validateCommon(meta: ObjectMeta, path: string): FieldError[] {
   if ((meta.generation ?? 0) < 0) {
     addFault(errors, () => invalid(child(path, 'generation'), meta.generation, 'must be greater than or equal to 0'))
   }
-  for (const fault of validateLabels(meta.labels, child(path, 'labels'))) addFault(errors, () => fault)
-  for (const fault of validateAnnotations(meta.annotations, child(path, 'annotations'))) addFault(errors, () => fault)
-  for (const fault of validateOwnerReferences(meta.ownerReferences ?? [], child(path, 'ownerReferences'))) addFault(errors, () => fault)
+  const add = (fault: FieldError): void => addFault(errors, () => fault)
+  const { labels, annotations, ownerReferences } = meta
+  if (labels !== undefined) validateLabels(labels, child(path, 'labels')).forEach(add)
+  if (annotations !== undefined) validateAnnotations(annotations, child(path, 'annotations')).forEach(add)
+  if (ownerReferences !== undefined) validateOwnerReferences(ownerReferences, child(path, 'ownerReferences')).forEach(add)
   for (const finalizer of meta.finalizers ?? []) {
     for (const fault of qualifiedNameFaults(finalizer)) addFault(errors, () => invalid(child(path, 'finalizers'), finalizer, fault))
   }

@@ -13,7 +13,7 @@ const stepsMax = 1_000_000
 const stepCharacters = 32
 const [space, quoteMark, backslash] = [0x20, 0x22, 0x5c]
 
-/** False: the text has no more names than the `value` just parsed from it, so none occurs again. This costs a tenth of a search. */
+/** False: the text has no more names than the `value` just parsed from it, so none occurs again. To count is faster than to search. */
 export const mayHaveDuplicates = (text: string, value: unknown): boolean => namesAtMost(text) > namesIn(value)
 
 /** Each name has a colon after its closing quote, or after white space. So may a few texts have. */

@@ -3,7 +3,7 @@ import t from 'tap'
 import { conversionText } from '../../../lib/kubernetes/object/conversion-text.js'
 import type { Schema } from '../../../lib/kubernetes/object/schema.js'
 import { canonicalBase64, isCanonicalBase64 } from '../../../lib/kubernetes/object/validate-base64.js'
-import { findDuplicateFields } from '../../../lib/kubernetes/object/validate-duplicates.js'
+import { findDuplicateFields, mayHaveDuplicates } from '../../../lib/kubernetes/object/validate-duplicates.js'
 import {
   createValidators,
   decodeErrorText,
@@ -291,6 +291,22 @@ t.test('base64', async t => {
     fc.property(fc.uint8Array(), bytes => isCanonicalBase64(Buffer.from(bytes).toString('base64'))),
     { seed: 1 }
   )
+})
+
+t.test('a text is searched for duplicates unless its names can be counted', async t => {
+  const rows: readonly (readonly [text: string, isSearched: boolean])[] = [
+    ['{"a":"12:00","b":[{"a":1}]}', false],
+    [String.raw`{"k:{\"name\":\"a\"}":{}}`, false],
+    ['{"a" :1,\n"b"\t:2}', false],
+    ['{"a":"b : c"}', true],
+    ['{"a":1,"a":1}', true],
+    ['{"a"\n:1,"a" :1}', true],
+    [String.raw`{"a":1,"\u0061":1}`, true],
+    [String.raw`{"a\\":1,"a\\":1}`, true],
+    [String.raw`{"a\"":1,"a\"":1}`, true],
+    ['[{"b":{"__proto__":1,"__proto__":2}}]', true]
+  ]
+  for (const [text, isSearched] of rows) t.equal(mayHaveDuplicates(text, JSON.parse(text)), isSearched, text)
 })
 
 t.test('duplicate fields', async t => {

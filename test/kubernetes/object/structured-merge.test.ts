@@ -21,7 +21,8 @@ import {
   merge,
   ordered,
   readFieldSet,
-  union
+  union,
+  without
 } from '../../../lib/kubernetes/object/structured-merge/index.js'
 
 const text: Schema = { type: 'string' }
@@ -284,5 +285,31 @@ t.test('entries that a client writes', async t => {
   t.strictSame(
     ['kubectl', 'a b', 'ö', 'x'.repeat(129), 'a\u0007b'].map(name => validateFieldManager(name, 'p').map(fault => fault.message)),
     [[], [], [], ['Too long: may not be more than 128 bytes'], ['Invalid value: "a\\ab": invalid character U+0007 (at position 1)']]
+  )
+})
+
+t.test('what a comparison finds', async () => {
+  const tags = fc.shuffledSubarray(['a', 'a b', 'b', 'é"'])
+  const port = fc.record({ port: fc.constantFrom(9, 80, 443), name: fc.constantFrom('x', 'y'), tags }, { requiredKeys: ['port'] })
+  const ports = fc.uniqueArray(port, { selector: one => one.port })
+  const spec = fc.record({ tags, size: fc.constantFrom(1, 2), ports, deep: fc.record({ ports }) }, { requiredKeys: [] })
+  const labels = fc.dictionary(fc.string({ maxLength: 2 }), fc.constantFrom('x', 'y'), { maxKeys: 40, size: 'max' })
+  const state = fc.tuple(spec, labels).map(([made, given]) => config(made, given))
+  const skipped: FieldSet = { 'f:metadata': {}, 'f:spec': { 'f:deep': { 'f:ports': {} } } }
+  fc.assert(
+    fc.property(state, state, (old, now) => {
+      const { changed, removed } = compare(old, now, root, schemas)
+      assert.equal(ordered(changed), changed, 'is stored without being ordered again')
+      assert.equal(difference(changed, removed), changed, 'a set that loses nothing stays the same')
+      const all = union(changed, removed)
+      assert.equal(union(all, removed), all, 'and so does one that gains nothing')
+      const rest = compare(old, now, root, schemas, skipped)
+      assert.deepEqual(
+        rest,
+        { changed: without(changed, skipped), removed: without(removed, skipped) },
+        'to skip fields is to take them out'
+      )
+    }),
+    parameters
   )
 })

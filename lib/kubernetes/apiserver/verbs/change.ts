@@ -23,7 +23,7 @@ export type Decision = Outcome & { readonly txnParts?: readonly TxnPart[] }
 
 /** What there is, as a decision is given it. */
 export interface Found {
-  /** In the version of the request. Whoever decides may change it. */
+  /** In the version of the request. Whoever decides may change it; an update does not, and shares its parts. */
   readonly object: ApiObject
   readonly revision: number
   readonly dryRun: boolean

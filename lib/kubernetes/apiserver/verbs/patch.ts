@@ -16,6 +16,7 @@ import {
   field,
   findDuplicateFields,
   goText,
+  isMap,
   type Json,
   mayHaveDuplicates,
   type PatchResult,
@@ -23,6 +24,7 @@ import {
   type StatusError,
   strictErrorText,
   unknownFieldText,
+  withoutEntries,
   withZeros,
   writeJson
 } from '../../object/index.js'
@@ -121,12 +123,8 @@ function ownCopy(value: Json, current: ApiObject): Partial<ApiObject> {
     throw unfit(JSON.stringify(value), `json: cannot unmarshal ${Array.isArray(value) ? 'array' : typeof value} into Go value of type map`)
   }
   const { metadata } = value as unknown as Partial<ApiObject>
-  const isMeta = typeof metadata === 'object' && metadata !== null && !Array.isArray(metadata)
-  if (!isMeta || metadata.managedFields !== current.metadata.managedFields) {
-    return cloneJson(value) as unknown as Partial<ApiObject>
-  }
-  const { managedFields: _entries, ...rest } = metadata
-  return cloneJson({ ...value, metadata: rest }) as unknown as Partial<ApiObject>
+  const isUntouched = isMap(metadata) && metadata.managedFields === current.metadata.managedFields
+  return cloneJson(isUntouched ? withoutEntries(value as unknown as ApiObject) : value) as Partial<ApiObject>
 }
 
 interface ReadPatch {

@@ -1,19 +1,18 @@
 // Encoding: an object as the bytes that the store keeps.
 
-import { type ApiObject, writeJson } from '../../../object/index.js'
+import { type ApiObject, JsonWriter, type ObjectMeta } from '../../../object/index.js'
 
-const encoder = new TextEncoder()
+const writer = new JsonWriter()
 
-/** `head`: the text up to the first member of metadata. Whatever resource version the object has is left out. */
-export function encoded(head: string, object: ApiObject): Uint8Array {
+/** `head`: the JSON up to the first member of metadata. Whatever resource version the object has is left out. */
+export function encoded(head: Uint8Array, object: ApiObject): Uint8Array {
   const { metadata } = object
-  const stored = metadata.resourceVersion === undefined ? metadata : Object.assign({}, metadata, { resourceVersion: undefined })
-  let text = head + writeJson(stored).slice(1)
-  // Member by member: an object put together for this would have a shape of its own.
-  for (const name of Object.keys(object)) {
-    if (name === 'kind' || name === 'apiVersion' || name === 'metadata') continue
-    const value: string | undefined = writeJson(object[name as keyof ApiObject])
-    if (value !== undefined) text += `,${JSON.stringify(name)}:${value}`
+  writer.begin(head)
+  for (const name in metadata) if (name !== 'resourceVersion') writer.member(name, metadata[name as keyof ObjectMeta])
+  writer.close()
+  for (const name in object) {
+    if (name !== 'kind' && name !== 'apiVersion' && name !== 'metadata') writer.member(name, object[name as keyof ApiObject])
   }
-  return encoder.encode(`${text}}`)
+  writer.close()
+  return writer.take()
 }

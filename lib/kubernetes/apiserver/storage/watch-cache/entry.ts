@@ -41,18 +41,17 @@ export class EntryFormat {
   /** What its entries have read of themselves so far, as bytes parsed: who asks many can tell when to pause. */
   readBytes = 0
   readonly #labels = new Map<string, Labels | undefined>()
-  readonly #headText: string
   readonly #head: Uint8Array
 
   constructor(kind: Kind) {
     this.kind = kind
-    this.#headText = `{"kind":${JSON.stringify(kind.kind)},"apiVersion":${JSON.stringify(apiVersionOf(kind))},"metadata":{`
-    this.#head = encoder.encode(this.#headText)
+    const head = `{"kind":${JSON.stringify(kind.kind)},"apiVersion":${JSON.stringify(apiVersionOf(kind))},"metadata":{`
+    this.#head = encoder.encode(head)
   }
 
   /** The bytes to store. Whatever resource version the object has is left out. */
   encode(object: ApiObject): Uint8Array {
-    return encoded(this.#headText, object)
+    return encoded(this.#head, object)
   }
 
   /** Undefined: what is stored is no object of this kind (somebody else wrote it). */

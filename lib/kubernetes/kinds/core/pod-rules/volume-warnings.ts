@@ -48,8 +48,8 @@ function withoutSlashes(path: string): string {
 }
 
 const projectedFiles = ({ configMap, secret, downwardAPI, serviceAccountToken }: ProjectedSource): File[] => [
-  ...filesOf(configMap?.items, `ConfigMap ${quote(configMap?.name ?? '')}`),
-  ...filesOf(secret?.items, `Secret ${quote(secret?.name ?? '')}`),
+  ...filesOf(configMap?.items, configMap && `ConfigMap ${quote(configMap.name ?? '')}`),
+  ...filesOf(secret?.items, secret && `Secret ${quote(secret.name ?? '')}`),
   ...filesOf(downwardAPI?.items, 'DownwardAPI'),
   ...filesOf(serviceAccountToken === undefined ? [] : [serviceAccountToken], 'ServiceAccountToken')
 ]

@@ -1,0 +1,119 @@
+// JsonWriter: plain data as the UTF-8 of its JSON, written straight into bytes.
+//
+// Guarantee: they are the bytes of the text of `writeJson`. To make that text and encode it takes half as long again, and leaves garbage.
+
+const encoder = new TextEncoder()
+
+/** What it keeps between two uses. Room for a larger object is given up after it. */
+const keptBytesMax = 64 << 10
+/** A longer text is escaped and encoded faster by the engine. */
+const copiedLengthMax = 512
+
+const quote = 0x22
+const backslash = 0x5c
+const comma = 0x2c
+const colon = 0x3a
+const opening = 0x7b
+const closing = 0x7d
+const openingList = 0x5b
+const closingList = 0x5d
+const space = 0x20
+const tilde = 0x7e
+
+export class JsonWriter {
+  #bytes = new Uint8Array(0)
+  #length = 0
+
+  /** Starts anew, with JSON that ends in an open brace. */
+  begin(head: Uint8Array): void {
+    this.#length = 0
+    this.#copy(head)
+  }
+
+  /** One more of the object that is open; none if the value is undefined. */
+  member(name: string, value: unknown): void {
+    if (value === undefined) return
+    if (this.#bytes[this.#length - 1] !== opening) this.#byte(comma)
+    this.#text(name)
+    this.#byte(colon)
+    this.#value(value)
+  }
+
+  /** Closes the object that is open. */
+  close(): void {
+    this.#byte(closing)
+  }
+
+  /** All that was written, in bytes of the caller's own. */
+  take(): Uint8Array {
+    const taken = this.#bytes.slice(0, this.#length)
+    if (this.#bytes.length > keptBytesMax) this.#bytes = new Uint8Array(0)
+    return taken
+  }
+
+  #value(value: unknown): void {
+    if (typeof value === 'string') this.#text(value)
+    else if (typeof value !== 'object' || value === null) this.#word(wordOf(value))
+    else if (Array.isArray(value)) {
+      this.#byte(openingList)
+      for (let index = 0; index < value.length; index++) {
+        if (index > 0) this.#byte(comma)
+        this.#value(value[index])
+      }
+      this.#byte(closingList)
+    } else {
+      this.#byte(opening)
+      for (const name in value) this.member(name, (value as Record<string, unknown>)[name])
+      this.#byte(closing)
+    }
+  }
+
+  #text(text: string): void {
+    if (text.length > copiedLengthMax || !this.#asciiText(text)) this.#copy(encoder.encode(JSON.stringify(text)))
+  }
+
+  /** False: it is not all printable ASCII, and nothing was written. */
+  #asciiText(text: string): boolean {
+    const { length } = text
+    const bytes = this.#room(2 * length + 2)
+    let at = this.#length
+    bytes[at++] = quote
+    for (let index = 0; index < length; index++) {
+      const code = text.charCodeAt(index)
+      if (code < space || code > tilde) return false
+      if (code === quote || code === backslash) bytes[at++] = backslash
+      bytes[at++] = code
+    }
+    bytes[at++] = quote
+    this.#length = at
+    return true
+  }
+
+  #word(word: string): void {
+    const bytes = this.#room(word.length)
+    for (let index = 0; index < word.length; index++) bytes[this.#length++] = word.charCodeAt(index)
+  }
+
+  #copy(part: Uint8Array): void {
+    this.#room(part.length).set(part, this.#length)
+    this.#length += part.length
+  }
+
+  #byte(byte: number): void {
+    this.#room(1)[this.#length++] = byte
+  }
+
+  #room(count: number): Uint8Array {
+    if (this.#length + count > this.#bytes.length) this.#grow(count)
+    return this.#bytes
+  }
+
+  #grow(count: number): void {
+    const bytes = new Uint8Array(Math.max(keptBytesMax, 2 * this.#length + count))
+    bytes.set(this.#bytes.subarray(0, this.#length))
+    this.#bytes = bytes
+  }
+}
+
+const wordOf = (value: unknown): string =>
+  value === undefined || (typeof value === 'number' && !Number.isFinite(value)) ? 'null' : String(value)

@@ -1,0 +1,47 @@
+// An update shares the parts of the stored object with admission, the kind's strategy and the object that it writes. None may change them.
+
+import t from 'tap'
+import { AdmissionChain } from '../../../../lib/kubernetes/apiserver/admission/admission.js'
+import { apiVersionOf, kinds } from '../../../../lib/kubernetes/kinds/index.js'
+import { bases } from '../../kinds/drawn.js'
+import { TestCluster } from '../fixture-cluster.js'
+
+function freeze(value: unknown): void {
+  if (typeof value === 'object' && value !== null) Object.values(Object.freeze(value)).forEach(freeze)
+}
+
+/** These would have the server call others, or refuse what comes after them. */
+const configures = /Webhook|APIService|Admission|CustomResourceDefinition|ResourceQuota|LimitRange/
+
+t.test('no update changes the old object', async t => {
+  const { admit } = AdmissionChain.prototype
+  AdmissionChain.prototype.admit = function (admission) {
+    if (admission.operation === 'UPDATE') Object.values(admission.old ?? {}).forEach(freeze)
+    return admit.call(this, admission)
+  }
+  const cluster = await TestCluster.start()
+  t.teardown(() => {
+    AdmissionChain.prototype.admit = admit
+    cluster.close()
+  })
+  await cluster.admitPods()
+  const faults: string[] = []
+  let updates = 0
+  for (const [index, base] of bases.entries()) {
+    const kind = kinds.find(one => one.kind === base.kind && apiVersionOf(one) === base.apiVersion)
+    if (kind === undefined || configures.test(kind.kind)) continue
+    const path = `/${kind.group === '' ? 'api' : 'apis'}/${base.apiVersion}${kind.namespaced ? '/namespaces/default' : ''}/${kind.plural}`
+    // Without labels, since a write of the status then sets defaults once more.
+    if ((await cluster.post(path, { ...base, metadata: { name: `a${index}` } })).status !== 201) continue
+    const parts = kind.subresources.filter(({ name, part }) => name === 'status' || part !== undefined)
+    for (const part of ['', ...parts.map(({ name }) => `/${name}`)]) {
+      const { status, body } = await cluster.patch(`${path}/a${index}${part}`, 'merge-patch+json', {
+        metadata: { annotations: { a: part } }
+      })
+      if (status === 200) updates++
+      if (status >= 500) faults.push(`${kind.plural}${part}: ${body.message}`)
+    }
+  }
+  t.strictSame(faults, [])
+  t.ok(updates > 50)
+})
