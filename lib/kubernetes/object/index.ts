@@ -68,6 +68,7 @@ export {
   isBeingDeleted,
   isMap,
   objectKey,
+  replaceMembers,
   semanticEqual,
   setOwn,
   shallowCopy,

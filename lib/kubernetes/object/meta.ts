@@ -53,6 +53,13 @@ export function shallowCopy<T extends object>(value: T): T {
   return copy as T
 }
 
+/** Gives `object` the members of `source` in place of its own. Object.assign would make one named `__proto__` its prototype. */
+export function replaceMembers(object: object, source: object): void {
+  const target = object as Record<string, unknown>
+  for (const name of Object.keys(target)) delete target[name]
+  for (const [name, value] of Object.entries(source)) setOwn(target, name, value)
+}
+
 /** An object of JSON: no list and not null. */
 export const isMap = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -5,7 +5,17 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { apiVersionOf, type MutatingWebhook, mutatingWebhookConfigurationKind } from '../../../kinds/index.js'
-import { type ApiObject, applyJsonPatch, cloneJson, deepEqual, errors, type Json, StatusError, writeJson } from '../../../object/index.js'
+import {
+  type ApiObject,
+  applyJsonPatch,
+  cloneJson,
+  deepEqual,
+  errors,
+  type Json,
+  replaceMembers,
+  StatusError,
+  writeJson
+} from '../../../object/index.js'
 import { shownAs } from '../../request/conversion.js'
 import { checkObject, type Expected, expectedOf } from '../../request/decoding.js'
 import { type Attributes, attributesOf, type Named } from '../attributes.js'
@@ -112,8 +122,7 @@ export function* replaced(
   if (isWhole) view.kind.defaults(made)
   const next = isWhole ? yield* shownAs(context, made, view, asked.view) : made
   if (deepEqual(next, object)) return false
-  for (const field of Object.keys(object)) delete (object as unknown as Record<string, unknown>)[field]
-  Object.assign(object, next)
+  replaceMembers(object, next)
   return true
 }
 

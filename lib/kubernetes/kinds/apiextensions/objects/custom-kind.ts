@@ -11,6 +11,7 @@ import {
   type Json,
   nameColumn,
   parseJsonPath,
+  replaceMembers,
   type TableColumn,
   writeJson
 } from '../../../object/index.js'
@@ -118,8 +119,8 @@ function kindOf(definition: CustomResourceDefinition, version: DefinitionVersion
 function keepAllButTheStatus(object: CustomObject, old: CustomObject): void {
   const { status, metadata } = object
   const { resourceVersion, managedFields } = metadata
-  for (const name of Object.keys(object)) delete (object as unknown as Record<string, unknown>)[name]
-  Object.assign(object, old, { metadata: { ...old.metadata } })
+  replaceMembers(object, old)
+  object.metadata = { ...old.metadata }
   if (resourceVersion !== undefined) object.metadata.resourceVersion = resourceVersion
   if (managedFields !== undefined) object.metadata.managedFields = managedFields
   if (status === undefined) delete object.status

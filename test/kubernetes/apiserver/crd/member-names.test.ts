@@ -1,0 +1,24 @@
+// A custom object may have members of any name, also the one by which JavaScript reaches an object's prototype.
+
+import t from 'tap'
+import { TestCluster } from '../fixture-cluster.js'
+
+const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
+const versions = [{ name: 'v1', served: true, storage: true, subresources: { status: {} }, schema }]
+const definition = {
+  metadata: { name: 'things.shop.example' },
+  spec: { group: 'shop.example', scope: 'Cluster', names: { plural: 'things', kind: 'Thing' }, versions }
+}
+const things = '/apis/shop.example/v1/things'
+
+t.test('a write of the status keeps a member named __proto__', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  await cluster.post('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', definition)
+  await cluster.post(things, '{"apiVersion":"shop.example/v1","kind":"Thing","metadata":{"name":"a"},"__proto__":{"spec":1}}')
+  const { body } = await cluster.patch(`${things}/a/status`, 'merge-patch+json', { status: { isReady: true } })
+  t.strictSame(Object.entries(body).slice(3), [
+    ['__proto__', { spec: 1 }],
+    ['status', { isReady: true }]
+  ])
+})
