@@ -72,12 +72,9 @@ export function* change(
     const object = decision.kind === 'keep' ? undefined : decision.kind === 'store' ? decision.object : decision.shown
     if (isTight) delete object?.metadata.managedFields
     const next = object && cacher.format.encode(yield* storedAs(registry, resource, object))
-    const { revision } = entry
-    const shownAt = (at: number): Entry =>
-      object === undefined || next === undefined ? (entry as Entry) : entryWritten(call, key, object, next, at)
-    const isSame =
-      next === undefined || (!isStale(registry, entry) && cacher.format.isAsLong(entry, next) && same(entry, shownAt(revision)))
-    if (decision.kind !== 'remove' && isSame) {
+    const shownAt = showing(call, entry, object, next)
+    const isSame = next === undefined || (cacher.format.isAsLong(entry, next) && same(entry, shownAt(entry.revision)))
+    if (decision.kind !== 'remove' && isSame && !(next !== undefined && isStale(registry, entry))) {
       if (confirmed) return { entry, removed: false }
       const now: Entry | undefined = yield* readEntry(registry, call, key)
       if (now?.revision === entry.revision) return { entry, removed: false }
@@ -86,9 +83,9 @@ export function* change(
       continue
     }
     const removed = decision.kind === 'remove'
-    if (dryRun) return { entry: shownAt(revision), removed }
+    if (dryRun) return { entry: shownAt(entry.revision), removed }
     const { txnParts } = decision
-    const written = yield* write(registry, call, { key, expected: revision, value: removed ? undefined : next, txnParts })
+    const written = yield* write(registry, call, { key, expected: entry.revision, value: removed ? undefined : next, txnParts })
     if (written.ok) return { entry: shownAt(written.revision), removed }
     if (isTooLarge(call, written, object)) {
       isTight = true
@@ -102,13 +99,16 @@ export function* change(
   throw errors.conflict(resource.groupResource, call.target.name)
 }
 
-/** What clients are shown of an `object` that is stored in these bytes. */
-function entryWritten({ resource, cacher }: Call, key: string, object: ApiObject, stored: Uint8Array, revision: number): Entry {
-  const entry = cacher.format.decode(key, stored, revision)
-  if (entry === undefined) throw errors.internalError('the object to be written is none of its kind')
-  learn(resource, entry, object)
-  return entry
-}
+/** The entry that an `object` in these bytes makes at a revision; without them, the `old` one. Each is a copy, so it is made only if needed. */
+const showing =
+  ({ resource, cacher }: Call, old: Entry, object: ApiObject | undefined, stored: Uint8Array | undefined) =>
+  (revision: number): Entry => {
+    if (object === undefined || stored === undefined) return old
+    const entry = cacher.format.decode(old.key, stored, revision)
+    if (entry === undefined) throw errors.internalError('the object to be written is none of its kind')
+    learn(resource, entry, object)
+    return entry
+  }
 
 /** The state of one key as the store has it now. */
 export function* readEntry(registry: Registry, call: Call, key: string): Flow<Entry | undefined> {

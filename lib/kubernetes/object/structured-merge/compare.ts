@@ -6,7 +6,7 @@
 import { addTo } from '../../../runtime/std/index.js'
 import { deepEqual, isMap } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
-import { type CompiledField, type CompiledType, compiledType } from './compiled-type.js'
+import { type CompiledField, type CompiledSchema, compiledSchema } from './compiled-schema.js'
 import { emptySet, type FieldSet, isMember, self, withOrderedSteps } from './field-set.js'
 import { type JsonObject, mapKeysOf, stepOf } from './typed.js'
 
@@ -18,7 +18,7 @@ export interface Comparison {
 
 /** `skipped`: fields of structs and maps that are not looked at, with all below them. */
 export function compare(old: JsonObject, now: JsonObject, schema: Schema, schemas: Schemas, skipped?: FieldSet): Comparison {
-  const found = new Comparer(schemas).compare(old, now, compiledType(schema, schemas), 0, skipped)
+  const found = new Comparer(schemas).compare(old, now, compiledSchema(schema, schemas), 0, skipped)
   return { changed: found?.changed ?? emptySet, removed: found?.removed ?? emptySet }
 }
 
@@ -45,7 +45,7 @@ class Comparer {
   }
 
   /** Undefined: they are equal. */
-  compare(old: unknown, now: unknown, type: CompiledType, depth: number, skipped?: FieldSet): Delta | undefined {
+  compare(old: unknown, now: unknown, type: CompiledSchema, depth: number, skipped?: FieldSet): Delta | undefined {
     if (old === now) return undefined
     if (typeof old !== 'object' && typeof now !== 'object') return modified
     if (depth < depthMax) {
@@ -63,7 +63,7 @@ class Comparer {
     return deepEqual(old, now) ? undefined : modified
   }
 
-  #maps(old: JsonObject, now: JsonObject, type: CompiledType, depth: number, skipped: FieldSet | undefined): Delta | undefined {
+  #maps(old: JsonObject, now: JsonObject, type: CompiledSchema, depth: number, skipped: FieldSet | undefined): Delta | undefined {
     const names = unlikeNames(old, now)
     let found: Delta | undefined
     for (let index = 0; index < names.length; index++) {
@@ -87,7 +87,7 @@ class Comparer {
     return old === undefined ? added(whole) : removed(whole)
   }
 
-  #lists(old: readonly unknown[], now: readonly unknown[], type: CompiledType, depth: number): Delta | undefined {
+  #lists(old: readonly unknown[], now: readonly unknown[], type: CompiledSchema, depth: number): Delta | undefined {
     const item = type.item(this.#schemas)
     let found: Delta | undefined
     if (areSameItems(old, now, type.schema)) {
@@ -106,7 +106,7 @@ class Comparer {
   }
 
   /** Items of one identity. Where there are several, they are one atomic thing. */
-  #items(old: readonly unknown[], now: readonly unknown[], type: CompiledType, depth: number): Delta | undefined {
+  #items(old: readonly unknown[], now: readonly unknown[], type: CompiledSchema, depth: number): Delta | undefined {
     if (old.length > 1 && now.length > 1) return deepEqual(old, now) ? undefined : modified
     if (old.length === 1 && now.length === 1) return this.compare(old[0], now[0], type, depth)
     const whole = (items: readonly unknown[]): FieldSet | undefined =>
@@ -124,13 +124,13 @@ class Comparer {
   }
 
   /** Every part of a value that came or went whole is in the set, its maps and lists among them. */
-  #whole(value: unknown, type: CompiledType, depth: number, skipped?: FieldSet): FieldSet {
+  #whole(value: unknown, type: CompiledSchema, depth: number, skipped?: FieldSet): FieldSet {
     if (typeof value !== 'object' || value === null || depth >= depthMax) return emptySet
     if (Array.isArray(value)) return type.isAssociative ? this.#wholeList(value, type, depth) : emptySet
     return type.isAtomicMap ? emptySet : this.#wholeMap(value as JsonObject, type, depth, skipped)
   }
 
-  #wholeMap(map: JsonObject, type: CompiledType, depth: number, skipped: FieldSet | undefined): FieldSet {
+  #wholeMap(map: JsonObject, type: CompiledSchema, depth: number, skipped: FieldSet | undefined): FieldSet {
     const names = Object.keys(map)
     // Upstream compares Go's structs, which have these fields whether a client sent them or not.
     for (const name of type.zeros) if (!names.includes(name)) names.push(name)
@@ -149,7 +149,7 @@ class Comparer {
     return set ?? emptySet
   }
 
-  #wholeList(list: readonly unknown[], type: CompiledType, depth: number): FieldSet {
+  #wholeList(list: readonly unknown[], type: CompiledSchema, depth: number): FieldSet {
     let set: FieldSet | undefined
     for (const item of list) {
       const step = stepOf(item, type.schema, this.#schemas)

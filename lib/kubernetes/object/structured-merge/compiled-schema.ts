@@ -1,4 +1,4 @@
-// CompiledType: what a comparison asks of a schema, worked out once: references are resolved, and each field has its step.
+// CompiledSchema: what a comparison asks of a schema, worked out once: references are resolved, and each field has its step.
 //
 // Every write is compared. To look these up in the schema for each field took longer than to compare it.
 
@@ -8,7 +8,7 @@ import { fieldSchema, isAssociative, isDeclared, resolve } from './typed.js'
 export interface CompiledField {
   /** `f:name` */
   readonly step: string
-  readonly type: CompiledType
+  readonly type: CompiledSchema
   readonly omitEmpty: boolean
   /** What Go writes if nobody sets it; undefined: it leaves it out. */
   readonly zero: unknown
@@ -17,20 +17,20 @@ export interface CompiledField {
 }
 
 const anything: Schema = {}
-const compiled = new WeakMap<Schema, CompiledType>() // Schemas never change.
+const compiled = new WeakMap<Schema, CompiledSchema>() // Schemas never change.
 
-export function compiledType(given: Schema, schemas: Schemas): CompiledType {
+export function compiledSchema(given: Schema, schemas: Schemas): CompiledSchema {
   const schema = resolve(given, schemas)
   let type = compiled.get(schema)
   if (type === undefined) {
-    type = new CompiledType(schema)
+    type = new CompiledSchema(schema)
     compiled.set(schema, type)
   }
   return type
 }
 
 /** Its parts are compiled when they are first asked for, since types may contain themselves. */
-export class CompiledType {
+export class CompiledSchema {
   readonly schema: Schema
   readonly isAtomicMap: boolean
   readonly isAssociative: boolean
@@ -38,7 +38,7 @@ export class CompiledType {
   readonly zeros: readonly string[]
   /** Declared ones only: the keys of a map are the user's, and have no bound. */
   readonly #fields = new Map<string, CompiledField>()
-  #item: CompiledType | undefined
+  #item: CompiledSchema | undefined
 
   constructor(schema: Schema) {
     this.schema = schema
@@ -52,8 +52,8 @@ export class CompiledType {
   }
 
   /** Of a list. */
-  item(schemas: Schemas): CompiledType {
-    this.#item ??= compiledType(this.schema.items ?? anything, schemas)
+  item(schemas: Schemas): CompiledSchema {
+    this.#item ??= compiledSchema(this.schema.items ?? anything, schemas)
     return this.#item
   }
 
@@ -62,7 +62,7 @@ export class CompiledType {
     const given = fieldSchema(schema, name) ?? anything
     const field: CompiledField = {
       step: `f:${name}`,
-      type: compiledType(given, schemas),
+      type: compiledSchema(given, schemas),
       omitEmpty: given.omitEmpty === true,
       zero: this.zeros.includes(name) ? schema.zeros?.[name] : undefined,
       isStruct: schema.structs?.includes(name) === true
