@@ -1,8 +1,9 @@
 // Heaps: how much memory a thread may take, and how much room it has for what is new, by the actor that it is started for.
 
+import type { ClusterShape } from '../plan/index.js'
 import type { HeapLimits } from '../runtime/threads/index.js'
 
-/** They keep every object, or every pod. A store at its quota fits, and so does the most pods that a cluster may have. */
+/** They keep every object, or every pod. A store at its quota fits, and so do the most pods that a cluster may have. */
 const keepers = ['store', 'apiserver', 'controller-manager', 'scheduler']
 const keeperBudgetBytes = 4 * 2 ** 30
 
@@ -10,7 +11,12 @@ const keeperBudgetBytes = 4 * 2 ** 30
 const busy = ['apiserver', 'scheduler', 'dashboard']
 const busyYoungBytes = 24 << 20
 
-export const heapLimitsOf = (actor: string): Partial<HeapLimits> => ({
-  ...(keepers.includes(actor) && { budgetBytes: keeperBudgetBytes }),
-  ...(busy.includes(actor) && { youngBytes: busyYoungBytes })
-})
+/** So have these, where a hundred kubelets and more share a thread. */
+const busyIfLarge = ['store', 'controller-manager', 'kubelet']
+const smallNodesMax = 100
+
+export function heapLimitsOf({ nodes, runtime }: ClusterShape, actor: string): Partial<HeapLimits> {
+  const isLarge = runtime === 'simulated' && nodes > smallNodesMax
+  const isBusy = busy.includes(actor) || (isLarge && busyIfLarge.includes(actor))
+  return { ...(keepers.includes(actor) && { budgetBytes: keeperBudgetBytes }), ...(isBusy && { youngBytes: busyYoungBytes }) }
+}

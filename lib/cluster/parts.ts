@@ -134,7 +134,7 @@ function startRuntime(
     dataDir,
     rosterUrl: options.rosterUrl ?? rosterUrl,
     workerUrl: options.workerUrl ?? (shape.threads === 'one' ? sharedWorkerUrl : workerUrl),
-    heapLimitsOf,
+    heapLimitsOf: actor => heapLimitsOf(shape, actor),
     clusterMs: resumeClusterMs(facts, Date.now()),
     scale: options.timeScale ?? 1,
     isTraced: pagePort !== undefined, // Who else would read it?
