@@ -1,5 +1,5 @@
 // Shrinker: gives a version the form in which it is kept for long. The pods of a Deployment, their events and the versions of one key differ
-// in a tenth of their bytes, so most values are kept as a delta from a similar one (delta.ts), and are put together whenever they are read.
+// in few of their bytes, so most values are kept as a delta from a similar one (delta.ts), and are put together whenever they are read.
 //
 // Guarantee: a shrunk version reads as before, also when it is copied or sent, and keeps nothing of its entry alive.
 // Which form it has cannot be seen, so that members may differ in it.
