@@ -210,10 +210,18 @@ export function keepTimes(object: ApiObject, old: ApiObject): void {
   const { managedFields: entries } = object.metadata
   const { managedFields: before } = old.metadata
   if (entries === undefined || before === undefined || entries.length !== before.length) return
-  if (entries.every((entry, index) => entry.time === before[index]?.time) || !deepEqual(withoutEntries(object), withoutEntries(old))) return
+  if (entries.every((entry, index) => entry.time === before[index]?.time) || !isSameBesideEntries(object, old)) return
   const known = new Map(before.map(entry => [managerOf(entry), entry]))
   const isSame = (entry: ManagedFieldsEntry): boolean => deepEqual({ ...entry, time: '' }, { ...known.get(managerOf(entry)), time: '' })
   if (entries.every(isSame)) object.metadata.managedFields = before
+}
+
+/** Metadata comes last: it takes longest, and most writes change something else. */
+function isSameBesideEntries(object: ApiObject, old: ApiObject): boolean {
+  for (const name of Object.keys(object) as (keyof ApiObject)[]) {
+    if (name !== 'metadata' && !deepEqual(object[name], old[name])) return false
+  }
+  return deepEqual(withoutEntries(object), withoutEntries(old))
 }
 
 export function validateManagedFields(entries: readonly ManagedFieldsEntry[], path: string): FieldError[] {
