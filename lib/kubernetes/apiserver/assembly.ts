@@ -77,7 +77,7 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   }
   const { admissionPlugins: wanted = [], disabledAdmissionPlugins: unwanted = [] } = options
   const admission = new AdmissionChain(plugins, pluginContext, { wanted, unwanted, gates })
-  const registry: SubresourceRegistry = { ...storage, ...scheme, admission, authorization, schedulerLease, gates, authentication }
+  const registry: SubresourceRegistry = { ...storage, ...scheme, admission, authorization, joins, schedulerLease, gates, authentication }
 
   const virtuals = virtualsOf(isPlain, controlSocket !== undefined)
   const own = { controlSocket, keyedQueue, schemas: schemas.schemas, ownWatches: { count: 0 } }

@@ -65,7 +65,7 @@ type Notes = { -readonly [Name in 'denied' | 'granted' | 'fault' | 'generateName
 
 class Recording implements HistoryRecord {
   isHeld = false
-  isCommitting = false
+  committing = 0
   readonly #recorder: Recorder
   readonly #exchange: Exchange
   readonly #startMs: number
@@ -144,7 +144,7 @@ class Recording implements HistoryRecord {
       changed: revision !== undefined,
       changes,
       ...(revision !== undefined && { revision }),
-      ...(this.isCommitting && code !== 503 && { uncertain: true }), // 503: the store has said that it took nothing.
+      ...(this.committing > 0 && code !== 503 && { uncertain: true }), // 503: the store has said that it took nothing.
       ...this.#notes,
       ...((verb === 'list' || verb === 'watch') && { resourceVersion: query.get('resourceVersion') ?? '' }),
       ...(subresource === 'exec' && { command: query.all('command'), container: query.get('container') ?? '' }),

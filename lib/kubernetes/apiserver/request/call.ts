@@ -57,8 +57,8 @@ export interface AuditRecord {
 export interface HistoryRecord {
   /** A rule holds it, or its events. */
   isHeld: boolean
-  /** The store has a write of it, and has not said what became of that. */
-  isCommitting: boolean
+  /** So many writes of it the store has, and has not said what became of them. */
+  committing: number
   /** What the body of a create calls its object. */
   names(name: string | undefined, generateName: string | undefined): void
   stored(change: StoredChange): void

@@ -5,6 +5,7 @@ import { type ApiObject, type DeleteOptions, errors } from '../../object/index.j
 import type { Call, Reply } from '../request/call.js'
 import { statusReply } from '../request/presentation.js'
 import { admittedOptions, decideDeletion, isDue } from '../resources/deletion-rules.js'
+import type { Entry } from '../storage/watch-cache/entry.js'
 import { type Changed, change, type Decision, type Found } from './change.js'
 import { deleteOptionsOf } from './delete-options.js'
 import { listOptionsOf } from './list-options.js'
@@ -26,6 +27,12 @@ export function* remove(registry: Registry, call: Call): Flow<Reply> {
 }
 
 /**
+ * A write alone costs the store five times as much as one of many. So once that many objects have gone one by one, the cluster's own controllers, which
+ * empty a namespace, delete that many at once.
+ */
+const togetherMax = 64
+
+/**
  * Deletes what a list with the same query gives, and answers with that list: the objects as they were, and where to go on. Not atomic,
  * as upstream: it stops at the first error.
  */
@@ -35,10 +42,21 @@ export function* removeCollection(registry: Registry, call: Call): Flow<Reply> {
   const options = deleteOptionsOf(registry, call)
   const shown = listPresentation(call)
   const page = yield* readPage(registry, call, shown, listOptions)
-  for (const { key } of page.entries) {
-    const name = key.slice(key.lastIndexOf('/') + 1)
+  function* removeEntry({ key, name }: Entry): Flow<{ readonly error: unknown } | undefined> {
     const namespace = resource.kind.namespaced ? (key.slice(resource.prefix.length).split('/')[0] as string) : ''
-    yield* removeOne(registry, { ...call, target: { ...call.target, name, namespace } }, options)
+    try {
+      yield* removeOne(registry, { ...call, target: { ...call.target, name, namespace } }, options)
+      return undefined
+    } catch (error) {
+      return { error }
+    }
+  }
+  // A rule about commits counts them one by one.
+  const mayGather = call.inside && call.commits === undefined
+  for (let at = 0; at < page.entries.length; ) {
+    const group = page.entries.slice(at, at + (mayGather && at >= togetherMax ? togetherMax : 1))
+    for (const failure of yield* registry.joins.all(group.map(removeEntry))) if (failure !== undefined) throw failure.error
+    at += group.length
   }
   return listReply(registry, shown, page)
 }

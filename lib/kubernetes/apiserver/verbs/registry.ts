@@ -1,5 +1,6 @@
 // Registry: what a verb needs to serve any stored resource (upstream's generic registry).
 
+import type { Joins } from '../../../runtime/actor/index.js'
 import type { AdmissionChain } from '../admission/admission.js'
 import type { Scheme } from '../apply/versions.js'
 import type { Authorizing } from '../authorization/authorizer.js'
@@ -9,6 +10,7 @@ export interface Registry extends Storage, Scheme {
   readonly admission: AdmissionChain
   /** An update that creates its object is authorized once more, as a creation. */
   readonly authorization: Authorizing
+  readonly joins: Joins
   /** The Lease by which the scheduler's ComponentStatus is judged. */
   readonly schedulerLease: string
 }

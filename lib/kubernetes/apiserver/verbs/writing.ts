@@ -45,9 +45,9 @@ export function* write(storage: Storage, call: Call, request: Write): Flow<Writt
   let written: Written | undefined
   try {
     if (commits?.before !== undefined && (yield* isAsExpected(storage, call, request))) yield* commits.before()
-    if (record !== undefined) record.isCommitting = true
+    if (record !== undefined) record.committing++
     written = yield* attempt(storage, call, request)
-    if (record !== undefined) record.isCommitting = false
+    if (record !== undefined) record.committing--
     if (written.ok) {
       record?.stored(changeOf(call, request, written.revision))
       commits?.after()

@@ -3,7 +3,7 @@
 import t from 'tap'
 import type { KubeletProtocol } from '../../../../lib/kubernetes/client/index.js'
 import { kinds } from '../../../../lib/kubernetes/kinds/index.js'
-import type { ApiObject } from '../../../../lib/kubernetes/object/index.js'
+import { type ApiObject, errors } from '../../../../lib/kubernetes/object/index.js'
 import { type Actor, refuse } from '../../../../lib/runtime/actor/index.js'
 import { type Answer, TestCluster, type Watching } from '../fixture-cluster.js'
 import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../samples.js'
@@ -359,6 +359,30 @@ t.test('a collection is deleted as a list of it would be given', async t => {
   t.equal(names(await cluster.remove(`${path}?${exact}&limit=3`)).length, 3, 'those that are gone are passed over')
   t.strictSame(names(await cluster.remove(path)), ['c6', 'c8', 'other'])
   t.strictSame(names(await cluster.get(path)), [])
+})
+
+t.test('a large collection is deleted in its order, up to the group in which a deletion is refused', async t => {
+  await cluster.post('/api/v1/namespaces', { metadata: { name: 'large' } })
+  const path = '/api/v1/namespaces/large/configmaps'
+  const made = Array.from({ length: 200 }, (_, index) => `c${1000 + index}`)
+  const created = await Promise.all(made.map(name => cluster.post(path, configMap(name))))
+  const left = async (): Promise<string[]> => (await cluster.get(path)).body.items.map((one: ApiObject) => one.metadata.name)
+  const watch = cluster.watch(`${path}?watch=1&resourceVersion=${(await cluster.get(path)).body.metadata.resourceVersion}`)
+  const { admission } = cluster.servers[0].parts.registry
+  const admit = admission.admitWhole
+  admission.admitWhole = function (asked) {
+    if (asked.call.target.name === 'c1100') throw errors.badRequest('not this one')
+    return admit.call(this, asked)
+  }
+  t.match(await cluster.remove(path), { status: 400, body: { message: 'not this one' } })
+  admission.admitWhole = admit
+  t.strictSame(await left(), ['c1100', ...made.slice(128)])
+  t.equal((await cluster.remove(path)).body.items.length, 73)
+  await cluster.until('all are told', () => watch.events.length === created.length)
+  t.strictSame(
+    watch.events.map(({ object }) => object.metadata.name),
+    [...made.slice(0, 100), ...made.slice(101, 128), 'c1100', ...made.slice(128)]
+  )
 })
 
 t.test('a token of one namespace opens no other', async t => {
