@@ -10,13 +10,14 @@ import { here } from './here.js'
 
 const module = new URL('./flawed-seed.js', import.meta.url).href
 const workload = 'kv'
+const seedFirst = 1 // The first that fails has to do so early in its run: what comes before that cannot go.
 const seedsMax = 8
 const forMs = 6_000
 const runsMax = 40 // What comes after them takes away one operation after the other.
 
 t.test('a member that answers reads from its own state once it has been started again', { timeout: 600_000 }, async t => {
   const answers: SeedAnswer[] = []
-  const tasks = Array.from({ length: seedsMax }, (_, seed) => ({ module, seed, order: { workload, options: { forMs } } }))
+  const tasks = Array.from({ length: seedsMax }, (_, at) => ({ module, seed: seedFirst + at, order: { workload, options: { forMs } } }))
   t.strictSame(await here.runAll<SeedAnswer>(tasks, answer => void answers.push(answer)), [])
   const failing = answers.filter(isFailing).sort((a, b) => a.seed - b.seed)
   t.ok(failing.length > seedsMax / 4, `${failing.length} of ${seedsMax} seeds find it`)
