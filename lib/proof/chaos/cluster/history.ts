@@ -101,6 +101,11 @@ export class ClusterHistory {
     return objects
   }
 
+  /** Its revision; 0: none of these resources has changed yet. */
+  lastChangeOf(resources: readonly string[]): number {
+    return this.#changes.findLast(({ key }) => resources.some(resource => key.startsWith(`${resource}/`)))?.revision ?? 0
+  }
+
   /** Of a resource, what there is now: revisions, by `namespace/name`. */
   newest(resource: string): ReadonlyMap<string, number> {
     const there = new Map<string, number>()

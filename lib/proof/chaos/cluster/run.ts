@@ -34,6 +34,7 @@ import { clusterWatcher } from './watcher.js'
 const startLimitMs = 30_000
 const pollMs = 500
 const quietMs = 1_000
+const onItsWayMs = 100
 const catchUpMs = 10_000 // Whose stream was lost without a word notices by its silence.
 const holdersCatchUpMs = 30_000 // As the watchers, but an informer is more patient.
 const namespace = 'default'
@@ -136,13 +137,26 @@ export class ClusterRun {
     this.#awaitUsers()
     const converged = majority && this.#converge('not as asked for', plan.recoveryMs, clusterGuarantees.convergence)
     const recoveredMs = world.nowMs - healedMs
-    world.run(Math.max(plan.forMs, world.nowMs + quietMs, healedMs + catchUpMs))
+    const endMs = Math.max(plan.forMs, world.nowMs + quietMs, healedMs + catchUpMs)
+    world.run(endMs - onItsWayMs)
+    const told = this.#history.lastChangeOf(compared)
+    world.run(endMs)
     const states = this.#states()
     this.#checkHolders(converged)
+    this.#awaitTelling(told)
     this.#violations.push(...checkCluster({ leaders: this.#leaders, states }))
     const result = this.#result(converged, recoveredMs)
     const strikes = isFailing(result) ? this.#nemesis.log.injected : []
     return { result: { ...result, strikes }, history: undefined, api: this.#recorder, isQuiet: converged, compactsByItself: false }
+  }
+
+  /** A change of the last moment, such as a Job's next try, is still on its way to the watchers: then the run goes on a little. */
+  #awaitTelling(told: number): void {
+    const untilMs = this.#world.nowMs + quietMs
+    for (let last = told; last !== this.#history.lastChangeOf(compared) && this.#world.nowMs < untilMs; ) {
+      last = this.#history.lastChangeOf(compared)
+      this.#world.run(this.#world.nowMs + onItsWayMs)
+    }
   }
 
   /** Heals all but a minority of the stores, if the seed says so. The first machine is never left behind: it may be all there is of the rest. */
