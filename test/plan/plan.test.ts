@@ -1,6 +1,7 @@
 // Plan: which actor runs in which thread, for few nodes and for many; and what is told while they start.
 
 import t from 'tap'
+import { heapLimitsOf } from '../../lib/cluster/heaps.js'
 import { Readiness } from '../../lib/cluster/start/readiness.js'
 import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../lib/plan/index.js'
 import type { Facts } from '../../lib/runtime/actor/index.js'
@@ -32,6 +33,21 @@ t.test('which node shares its thread', async t => {
   ]
   for (const [shape, address, thread] of cases) t.equal(threadOf(shape, address), thread, `${address} of ${shape.nodes}`)
   t.equal(threadOf({ nodes: 20 }, 'worker-20/kubelet', false), 'worker-20/kubelet', 'in a simulated world threads cost nothing')
+})
+
+t.test('which thread gets more memory', async t => {
+  const large = { nodes: 101, runtime: 'simulated' }
+  const cases = [
+    [{}, 'apiserver', ['budgetBytes', 'youngBytes']],
+    [{}, 'store', ['budgetBytes']],
+    [{}, 'kubelet', []],
+    [{ nodes: 101 }, 'kubelet', []],
+    [large, 'store', ['budgetBytes', 'youngBytes']],
+    [large, 'kubelet', ['youngBytes']],
+    [large, 'containers', []]
+  ]
+  for (const [shape, actor, more] of cases)
+    t.strictSame(Object.keys(heapLimitsOf({ ...defaultShape, ...shape }, actor)), more, `${actor} of ${JSON.stringify(shape)}`)
 })
 
 t.test('what is told while a cluster starts', async t => {
