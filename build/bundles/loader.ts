@@ -42,14 +42,14 @@ const read = name => {
   try { return fs.readFileSync(path.join(__dirname, name)) } catch {}
 }
 const own = 'code-${name}.own-' + node + '-' + v8.cachedDataVersionTag().toString(16) + '.cache'
-const owned = read(own)
+const owned = read(own), isOwned = owned !== undefined // A function that named those bytes would keep them for ever.
 const warm = owned ?? read('code-${name}.' + node + '.cache')
 const cachedData = warm ?? read('code-${name}.cold-' + node + '.cache')
 const script = new vm.Script(fs.readFileSync(file, 'latin1'), { filename: file, cachedData })
 const keep = () => {
   const cache = path.join(__dirname, own), part = cache + '.' + process.pid + '-' + threads.threadId
   try {
-    if (owned === undefined && fs.existsSync(cache)) return
+    if (!isOwned && fs.existsSync(cache)) return
     if (fs.readdirSync(__dirname).filter(name => name.startsWith('code-${name}.own-')).length > ${ownMax}) return
     fs.writeFileSync(part, script.createCachedData())
     fs.renameSync(part, cache)
