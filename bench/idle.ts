@@ -6,7 +6,7 @@ import { residentBytes } from './processor.js'
 import type { Scenario } from './scenario.js'
 
 const settleMs = 5_000
-const settledMs = 60_000 // Until V8 has compiled what an idle cluster runs.
+const settledMs = 60_000 // Until V8 has compiled what an idle cluster runs, and has given back what the start took.
 const measureMs = 20_000
 
 export const idle: Scenario = {
@@ -26,11 +26,13 @@ export const idle: Scenario = {
         return (100 * (cluster.cpuMs() - cpuMs)) / (performance.now() - startMs)
       }
       const first = await shareAfter(settleMs)
-      const memory = residentBytes(cluster.pid) / 1e6
+      const firstBytes = residentBytes(cluster.pid)
+      const settled = await shareAfter(settledMs)
       return [
-        { name: 'memory', unit: 'MB resident', value: memory },
+        { name: 'memory, at first', unit: 'MB resident', value: firstBytes / 1e6 },
+        { name: 'memory', unit: 'MB resident', value: residentBytes(cluster.pid) / 1e6 },
         { name: 'processor, at first', unit: '% of a core', value: first },
-        { name: 'processor', unit: '% of a core', value: await shareAfter(settledMs) }
+        { name: 'processor', unit: '% of a core', value: settled }
       ]
     })
 }

@@ -9,7 +9,8 @@ const keeperBudgetBytes = 4 * 2 ** 30
 
 /** They have so much in their hands at once that they would copy a good part of it at each collection: a write costs a seventh less. */
 const busy = ['apiserver', 'scheduler', 'dashboard']
-const busyYoungBytes = 24 << 20
+/** With twice as much, an idle API server keeps 10 MB more. */
+const youngBytes = { small: 12 << 20, large: 24 << 20 }
 
 /** So have these, where a hundred kubelets and more share a thread. */
 const busyIfLarge = ['store', 'controller-manager', 'kubelet']
@@ -18,5 +19,8 @@ const smallNodesMax = 100
 export function heapLimitsOf({ nodes, runtime }: ClusterShape, actor: string): Partial<HeapLimits> {
   const isLarge = runtime === 'simulated' && nodes > smallNodesMax
   const isBusy = busy.includes(actor) || (isLarge && busyIfLarge.includes(actor))
-  return { ...(keepers.includes(actor) && { budgetBytes: keeperBudgetBytes }), ...(isBusy && { youngBytes: busyYoungBytes }) }
+  return {
+    ...(keepers.includes(actor) && { budgetBytes: keeperBudgetBytes }),
+    ...(isBusy && { youngBytes: isLarge ? youngBytes.large : youngBytes.small })
+  }
 }
