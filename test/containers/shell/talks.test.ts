@@ -171,6 +171,18 @@ t.test('the shells that k9s and Lens open', async t => {
   }
 })
 
+t.test('Ctrl-C before a command has begun ends the line', async t => {
+  const client = talk(first, { argv: ['bash'], tty: true })
+  await client.until(() => client.said.endsWith('/# '))
+  client.send('sleep 1000 $(echo $((6*7)) >&2; sleep 1000); echo late\r')
+  await client.until(() => client.said.endsWith('42\r\n'))
+  client.send('\x03')
+  await client.until(() => client.said.endsWith('^C\r\nroot@pod-1:/# '))
+  client.send('exit\r')
+  await client.until(() => client.end !== undefined)
+  t.equal(client.end, '130')
+})
+
 t.test('at a terminal', async t => {
   const client = talk(first, { argv: ['sh'], tty: true })
   const type = async (keys: string, until: string): Promise<void> => {

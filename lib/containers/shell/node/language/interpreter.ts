@@ -201,6 +201,7 @@ export class Interpreter {
 
   /** Starts a child that is a copy of this shell. */
   subshell(body: (shell: Interpreter) => Promise<number>, prepare?: (child: Process) => void): Process {
+    this.throwIfInterrupted()
     const child = this.process.fork()
     prepare?.(child)
     const shell = new Interpreter(child, this.dialect, this)
@@ -303,6 +304,7 @@ export class Interpreter {
 
   async runCommand(command: Command, isLast = false): Promise<number> {
     await this.process.breathe()
+    if (this.pending.size > 0) await this.runPendingTraps()
     this.line = command.line
     const pipesBefore = this.pipeFds.length
     try {
@@ -341,6 +343,11 @@ export class Interpreter {
       if (code !== undefined) await this.runTrap(code)
       else if (signal === 'INT') throw new Interrupt()
     }
+  }
+
+  /** Ctrl-C does not reach a child that is started after it, so none is. */
+  throwIfInterrupted(): void {
+    if (!this.traps.has('INT') && this.pending.delete('INT')) throw new Interrupt()
   }
 
   async runTrap(code: string): Promise<void> {

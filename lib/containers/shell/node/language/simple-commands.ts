@@ -88,6 +88,7 @@ async function invoke(shell: Interpreter, argv: readonly string[], written: stri
 
 /** Runs a builtin or a program. */
 export async function runUnaliased(shell: Interpreter, argv: readonly string[], isLast = false): Promise<number> {
+  shell.throwIfInterrupted()
   const [name = '', ...args] = argv
   const builtin = builtinOf(shell, name)
   if (builtin !== undefined) return runBuiltin(shell, name, () => builtin(shell, args))
