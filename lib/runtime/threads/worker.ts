@@ -48,7 +48,7 @@ export function runWorker<R extends Roster>(roster: R | Promise<R>, portsOf: (ro
   }
   const options: ThreadOptions = {
     ...setup,
-    directory: remote<Directory>(directory),
+    directory: remote<Directory>(directory, ['started', 'shown', 'ended', 'journalOpened']),
     clock: new ClusterClock(clock),
     load: async actor => (await roster).load(actor),
     ports: async () => portsOf(await roster),

@@ -3,6 +3,8 @@
 import type { ClusterClock } from './clock.js'
 
 const slackMs = 0.5
+/** Ringing early costs less than setting the timer at every turn. But an idle thread would be woken for nothing, which costs more. */
+const earlyMsMax = 100
 const delayMsMax = 2 ** 31 - 1
 
 export class Alarm {
@@ -19,11 +21,11 @@ export class Alarm {
 
   /** Rings when the first of both has come. */
   set(realAtMs: number, clusterAtMs: number): void {
-    if (clusterAtMs === Number.POSITIVE_INFINITY && realAtMs >= this.#atMs - slackMs) return
+    if (clusterAtMs === Number.POSITIVE_INFINITY && this.#isSetFor(realAtMs)) return
     const now = performance.now()
     const cluster = clusterAtMs === Number.POSITIVE_INFINITY ? clusterAtMs : now + this.#clock.realDelayMs(clusterAtMs)
     const atMs = Math.min(realAtMs, cluster)
-    if (atMs >= this.#atMs - slackMs) return // An early firing costs less than re-arming at every turn.
+    if (this.#isSetFor(atMs)) return
     clearTimeout(this.#timer)
     this.#atMs = atMs
     this.#timer = setTimeout(this.ring, Math.min(Math.max(0, Math.ceil(atMs - now)), delayMsMax))
@@ -45,5 +47,9 @@ export class Alarm {
 
   stop(): void {
     clearTimeout(this.#timer)
+  }
+
+  #isSetFor(atMs: number): boolean {
+    return atMs >= this.#atMs - slackMs && (atMs <= this.#atMs + earlyMsMax || atMs === Number.POSITIVE_INFINITY)
   }
 }
