@@ -4,6 +4,7 @@
 import type { Flow, Joins } from '../../../runtime/actor/index.js'
 import { type ApiObject, parseTime } from '../../object/index.js'
 import type { Storage } from './storage.js'
+import type { Entry } from './watch-cache/entry.js'
 import type { Cacher } from './watch-cache/watch-cache.js'
 
 /** Each pod that fits nowhere is told so again every five minutes: within their hour such events would fill memory and the store. */
@@ -24,6 +25,8 @@ export class Expiry {
   readonly #storage: Storage
   readonly #joins: Joins
   readonly #eventsMax: number
+  /** To parse all events in every round would hold the server up for most of a second. */
+  readonly #lastTimesMs = new WeakMap<Entry, number>()
   #isTrimming = false
 
   constructor(storage: Storage, joins: Joins, eventsMax: number) {
@@ -42,7 +45,7 @@ export class Expiry {
       const oldRevision = ages?.revisionBefore(beforeMs)
       const old: Stored[] = []
       cacher.visit(cacher.prefix, '', entry => {
-        const isOld = oldRevision === undefined ? lastTimeMs(entry.object()) < beforeMs : entry.revision <= oldRevision
+        const isOld = oldRevision === undefined ? this.#lastTimeMs(entry) < beforeMs : entry.revision <= oldRevision
         if (isOld) old.push({ key: entry.key, revision: entry.revision })
         return old.length < expiredPerRound
       })
@@ -53,6 +56,12 @@ export class Expiry {
   /** To be called when events have changed. */
   follow(events: Cacher): void {
     if (events.size > this.#eventsMax && !this.#isTrimming) this.#storage.ctx.run(this.#trim(events))
+  }
+
+  #lastTimeMs(entry: Entry): number {
+    const timeMs = this.#lastTimesMs.get(entry) ?? lastTimeMs(entry.object())
+    this.#lastTimesMs.set(entry, timeMs)
+    return timeMs
   }
 
   *#trim(events: Cacher): Flow<void> {
