@@ -18,11 +18,16 @@ import { buildPage } from './page/page.js'
 const root = fileURLToPath(new URL('../', import.meta.url))
 const checkout = fileURLToPath(new URL('../../', import.meta.url))
 
-/** Supervisors run in the main thread. Controllers and containers have no code but that of the actor that starts them. */
-const actorNames = roster.filter(name => !['supervisor', 'controller', 'container'].includes(name))
 const manager = ['controller-manager', 'controller']
-const withChildren: Readonly<Record<string, readonly string[]>> = { 'controller-manager': manager, containers: ['containers', 'container'] }
-/** What shares a thread in a small cluster. */
+/** Actors that share a thread, by the name of its code. */
+const together: Readonly<Record<string, readonly string[]>> = {
+  'controller-manager': manager,
+  containers: ['containers', 'container'],
+  node: ['kubelet', 'kube-proxy']
+}
+/** Supervisors run in the main thread. */
+const alone = roster.filter(name => name !== 'supervisor' && !Object.values(together).flat().includes(name))
+/** What shares a thread where the control plane has one. */
 const controlPlane = ['store', 'apiserver', ...manager]
 
 const common = {
@@ -55,7 +60,7 @@ const compiledUp: Plugin = {
 
 /**
  * Writes `dist/bundle/`: the command, the roster and what runs seeds, and for each actor what its worker thread runs: one CommonJS file, since
- * every file, and the loader of ES modules, costs each of seventeen threads anew.
+ * every file, and the loader of ES modules, costs each thread anew.
  */
 export async function bundle(): Promise<void> {
   const outdir = `${root}bundle`
@@ -90,7 +95,11 @@ export async function bundle(): Promise<void> {
     makeCommand(`${outdir}/kabuki.js`)
     return metafile
   })
-  const threads = [...actorNames.map(actor => [actor, withChildren[actor] ?? [actor]] as const), ['control-plane', controlPlane] as const]
+  const threads = Object.entries({
+    ...Object.fromEntries(alone.map(actor => [actor, [actor]])),
+    ...together,
+    'control-plane': controlPlane
+  })
   const compiled = [
     ...threads.map(([name, actors]) => compile({ name, file: `thread-${name}.cjs`, contents: threadOf(actors), actors }, outdir)),
     compile({ name: 'up', file: upFile, contents: "export { up } from './bin/commands/up/up.js'", actors: [] }, outdir),

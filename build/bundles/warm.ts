@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { BroadcastChannel } from 'node:worker_threads'
-import { Cluster, type ClusterOptions } from '../../lib/cluster/index.js'
+import { bundleOf, Cluster, type ClusterOptions } from '../../lib/cluster/index.js'
 import { Client } from '../../lib/testing/index.js'
 import { cacheName, coldCacheName, loaderOf } from './loader.js'
 
@@ -41,7 +41,7 @@ async function warm(outdir: string, shape: Partial<ClusterOptions>): Promise<voi
   const channel = new BroadcastChannel(channelName)
   const running = new Set<string>()
   const workerUrl = (actor: string): string => {
-    const name = shape.threads === 'one' && actor === 'store' ? 'control-plane' : actor
+    const name = shape.threads === 'one' && actor === 'store' ? 'control-plane' : bundleOf(actor)
     running.add(name)
     writeFileSync(join(outdir, `warm-${name}.cjs`), `${loaderOf(name)}${writerOf(name)}`)
     return pathToFileURL(join(outdir, `warm-${name}.cjs`)).href

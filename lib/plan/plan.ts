@@ -26,7 +26,7 @@ import { type AddedController, controllerMachine } from './controllers.js'
 import type { ClusterGround } from './ground.js'
 import { addedNode, control, hasNodes, nodeIndexes, nodesMax, wiredNodes, worker, zoneLabel } from './nodes.js'
 import type { ClusterShape } from './shape.js'
-import { matesOf, proxyMatesOf, shared } from './shared-threads.js'
+import { matesOf, shared } from './shared-threads.js'
 
 /** One child of a supervisor. */
 export interface ChildSpec {
@@ -247,13 +247,14 @@ const nodeIp = (shape: ClusterShape, ground: ClusterGround, index: number): stri
 
 function workerMachine(shape: ClusterShape, ground: ClusterGround, index: number): ChildSpec[] {
   const machine = worker(index, ground.member)
-  const kubelet = shared(own(`${machine}/kubelet`, 'kubelet', kubeletArgs(shape, ground, index)), matesOf(shape, ground, index))
+  const mates = matesOf(shape, ground, index)
+  const kubelet = shared(own(`${machine}/kubelet`, 'kubelet', kubeletArgs(shape, ground, index)), mates)
   if (shape.runtime === 'simulated') return [kubelet]
   return [
     kubelet,
     { ...own(`${machine}/containers`, 'containers', containersArgs(shape)), onDemand: true },
     ...(shape.runtime === 'runc' ? [{ ...own(`${machine}/runc`, 'runc', {}), onDemand: true as const }] : []),
-    shared(own(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(shape, ground, index)), proxyMatesOf(shape, ground, index))
+    shared(own(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(shape, ground, index)), mates)
   ]
 }
 

@@ -1,48 +1,35 @@
-// SharedThreads: which nodes of a large cluster have their kubelets and proxies in one thread.
+// SharedThreads: which kubelets and kube-proxies run in one thread.
+//
+// A thread for each would take 13 MB and 60 ms, and compile the same code anew: threads are most of what a start and an idle cluster cost.
+// What runs containers shares none: a machine that is paused has to hold still, and its containers' programs are no actors.
 
 import type { ClusterShape } from './shape.js'
 
-/** The first nodes are those that people look at and break: what one of them does holds nobody up. */
-const nodesAlone = 8
-/** With more simulated nodes than this, none is alone: eight threads would take 120 MB, and a simulated node runs nobody's program. */
-const simulatedAloneUpTo = 100
-/**
- * Of the others: a thread for each would take 13 MB and 60 ms, and each thread compiles the same code anew. A thousand simulated kubelets
- * have less to do than the API server's one thread.
- */
+/** The first nodes are those that people look at and break: the others do not hold them up. Their kubelets and proxies have one thread. */
+const firstNodes = 8
+/** Of the others, kubelets have one and proxies another. A thousand simulated kubelets have less to do than the API server's one thread. */
 const nodesPerThread = { simulated: 1000, others: 100 } as const
 
-/** The nodes whose kubelets share a thread with this one's, from 0; undefined: it has its own. */
+/** Nodes, counted from 0. */
+interface Mates {
+  readonly first: number
+  readonly last: number
+}
+
+/** The nodes that share threads with this one; undefined: it has its own, as has one that was added. */
 export function matesOf(
   { nodes, runtime }: ClusterShape,
   { hasThreads }: { readonly hasThreads?: boolean },
   index: number
-): { readonly first: number; readonly last: number } | undefined {
-  const alone = runtime === 'simulated' && nodes > simulatedAloneUpTo ? 0 : nodesAlone
-  if (index < alone || index >= nodes || hasThreads !== true) return undefined
+): Mates | undefined {
+  if (index >= nodes || hasThreads !== true) return undefined
+  if (index < firstNodes) return { first: 0, last: Math.min(firstNodes, nodes) - 1 }
   const count = runtime === 'simulated' ? nodesPerThread.simulated : nodesPerThread.others
-  const first = index - ((index - alone) % count)
+  const first = index - ((index - firstNodes) % count)
   return { first, last: Math.min(first + count, nodes) - 1 }
 }
 
-/** The same of kube-proxies, which share from the first node on: they have little to do, and threads are most of what a start and an idle cluster cost. */
-export function proxyMatesOf(
-  { nodes }: ClusterShape,
-  { hasThreads }: { readonly hasThreads?: boolean },
-  index: number
-): { readonly first: number; readonly last: number } | undefined {
-  if (nodes === 1 || index >= nodes || hasThreads !== true) return undefined
-  const first = index - (index % nodesPerThread.others)
-  return { first, last: Math.min(first + nodesPerThread.others, nodes) - 1 }
-}
-
-/**
- * Only actors of one name share one, who do not talk to each other: messages within a thread know no cuts. What runs containers shares none: a
- * machine that is paused has to hold still, and its containers' programs are no actors.
- */
-export function shared<Child extends { readonly actor: string }>(
-  child: Child,
-  mates: { readonly first: number; readonly last: number } | undefined
-): Child {
-  return mates === undefined ? child : { ...child, thread: `root/${child.actor}-${mates.first + 1}-${mates.last + 1}` }
+export function shared<Child extends { readonly actor: string }>(child: Child, mates: Mates | undefined): Child {
+  if (mates === undefined) return child
+  return { ...child, thread: `root/${mates.first === 0 ? 'nodes' : child.actor}-${mates.first + 1}-${mates.last + 1}` }
 }

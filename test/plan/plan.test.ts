@@ -15,20 +15,17 @@ t.test('which node shares its thread', async t => {
       .machines.flatMap(({ children }) => children)
       .find(child => child.address === address)?.thread
   const cases: [shape: Partial<ClusterShape>, address: string, thread: string][] = [
-    [{ nodes: 3 }, 'worker-3/kubelet', 'worker-3/kubelet'],
-    [{ nodes: 20 }, 'worker-8/kubelet', 'worker-8/kubelet'],
+    [{ nodes: 3 }, 'worker-3/kubelet', 'root/nodes-1-3'],
+    [{ nodes: 20 }, 'worker-8/kubelet', 'root/nodes-1-8'],
     [{ nodes: 20 }, 'worker-9/kubelet', 'root/kubelet-9-20'],
     [{ nodes: 20 }, 'worker-20/kubelet', 'root/kubelet-9-20'],
-    [{ nodes: 20 }, 'worker-20/kube-proxy', 'root/kube-proxy-1-20'],
-    [{ nodes: 3 }, 'worker-1/kube-proxy', 'root/kube-proxy-1-3'],
-    [{ nodes: 1 }, 'worker-1/kube-proxy', 'worker-1/kube-proxy'],
-    [{ nodes: 254 }, 'worker-201/kube-proxy', 'root/kube-proxy-201-254'],
+    [{ nodes: 20 }, 'worker-20/kube-proxy', 'root/kube-proxy-9-20'],
+    [{ nodes: 3 }, 'worker-1/kube-proxy', 'root/nodes-1-3'],
+    [{ nodes: 254 }, 'worker-201/kube-proxy', 'root/kube-proxy-109-208'],
     [{ nodes: 20 }, 'worker-20/containers', 'worker-20/containers'],
-    [{ nodes: 100, runtime: 'simulated' }, 'worker-8/kubelet', 'worker-8/kubelet'],
     [{ nodes: 100, runtime: 'simulated' }, 'worker-9/kubelet', 'root/kubelet-9-100'],
-    [{ nodes: 101, runtime: 'simulated' }, 'worker-1/kubelet', 'root/kubelet-1-101'],
-    [{ nodes: 1200, runtime: 'simulated' }, 'worker-1000/kubelet', 'root/kubelet-1-1000'],
-    [{ nodes: 1200, runtime: 'simulated' }, 'worker-1001/kubelet', 'root/kubelet-1001-1200'],
+    [{ nodes: 1200, runtime: 'simulated' }, 'worker-1008/kubelet', 'root/kubelet-9-1008'],
+    [{ nodes: 1200, runtime: 'simulated' }, 'worker-1009/kubelet', 'root/kubelet-1009-1200'],
     [{ nodes: 254 }, 'worker-109/kubelet', 'root/kubelet-109-208']
   ]
   for (const [shape, address, thread] of cases) t.equal(threadOf(shape, address), thread, `${address} of ${shape.nodes}`)

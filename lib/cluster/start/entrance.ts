@@ -13,7 +13,7 @@ const patienceMs = 10_000
 const tellMs = 10_000
 
 export class Entrance {
-  /** The nodes that wait to be started: those whose kubelets share a thread. */
+  /** The nodes that wait to be started: all, if they are too many to start at once. */
   readonly late: ReadonlySet<string>
   readonly #runtime: Runtime
   readonly #waiting: string[]
@@ -22,10 +22,8 @@ export class Entrance {
   #stopListening: () => void = () => undefined
 
   constructor(runtime: Runtime, { machines }: ClusterPlan) {
-    const sharing = machines.filter(({ name, children }) =>
-      children.some(({ actor, thread }) => actor === 'kubelet' && machineOf(thread) !== name)
-    )
-    const waiting = sharing.map(({ name }) => name)
+    const nodes = machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet'))
+    const waiting = nodes.length > atOnceMax ? nodes.map(({ name }) => name) : []
     this.late = new Set(waiting)
     this.#runtime = runtime
     this.#waiting = waiting.reverse()
