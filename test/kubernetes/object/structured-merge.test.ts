@@ -313,3 +313,16 @@ t.test('what a comparison finds', async () => {
     parameters
   )
 })
+
+t.test('items of one identity change as one', async t => {
+  const state = (first: string, other: string, second: string): Config =>
+    config({ ports: [first, other, second].map((name, at) => ({ port: at === 1 ? 9 : 80, name })) })
+  const [repeated = '', single = ''] = [80, 9].map(port => `k:{"port":${port},"protocol":"TCP"}`)
+  const cases = [
+    [state('a', 'x', 'c'), { [repeated]: {} }],
+    [state('c', 'y', 'd'), { [single]: { 'f:name': {} }, [repeated]: {} }],
+    [state('a', 'y', 'b'), { [single]: { 'f:name': {} } }]
+  ] as const
+  for (const [now, ports] of cases)
+    t.strictSame(compare(state('a', 'x', 'b'), now, root, schemas), { changed: { 'f:spec': { 'f:ports': ports } }, removed: {} })
+})

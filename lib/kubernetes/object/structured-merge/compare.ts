@@ -90,12 +90,15 @@ class Comparer {
   #lists(old: readonly unknown[], now: readonly unknown[], type: CompiledSchema, depth: number): Delta | undefined {
     const item = type.item(this.#schemas)
     let found: Delta | undefined
-    if (areSameItems(old, now, type.schema)) {
+    const isInOrder = areSameItems(old, now, type.schema)
+    if (isInOrder) {
       for (let index = 0; index < now.length; index++) {
         const delta = this.compare(old[index], now[index], item, depth + 1)
         if (delta !== undefined) found = gather(found, stepOf(now[index], type.schema, this.#schemas), delta)
       }
-    } else {
+    }
+    if (!isInOrder || (found !== undefined && mayRepeat(now, type.schema))) {
+      found = undefined
       const before = this.#byStep(old, type.schema)
       const after = this.#byStep(now, type.schema)
       for (const [step, items] of after) found = gather(found, step, this.#items(before.get(step) ?? emptyList, items, item, depth + 1))
@@ -205,6 +208,12 @@ function areSameItems(old: readonly unknown[], now: readonly unknown[], list: Sc
     for (const name of keys) if (before[name] !== after[name]) return false
   }
   return true
+}
+
+/** Whether several items may have one identity. */
+function mayRepeat(items: readonly unknown[], list: Schema): boolean {
+  const name = mapKeysOf(list)?.[0] ?? ''
+  return items.length > 1 && new Set(items.map(item => (isMap(item) ? item[name] : item))).size < items.length
 }
 
 function gather(found: Delta | undefined, step: string | undefined, delta: Delta | undefined): Delta | undefined {
