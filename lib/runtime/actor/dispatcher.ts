@@ -165,7 +165,7 @@ export class Dispatcher implements Recipients {
   stop(address: string, reason: string): void {
     const member = this.#members.get(address)
     if (member === undefined) return
-    if (member.paused) this.resume(address)
+    if (member.paused) this.setPaused(address, false)
     this.deliver({ kind: 'stop', from: '', to: address, life: 0, id: 0, type: '', body: reason, count: 0, stamp: 0 })
   }
 
@@ -176,18 +176,13 @@ export class Dispatcher implements Recipients {
     return member !== undefined
   }
 
-  /** Holds an actor's mailbox and timers. */
-  pause(address: string): boolean {
-    const member = this.#members.get(address)
-    if (member !== undefined) member.paused = true
-    return member !== undefined
-  }
-
-  resume(address: string): boolean {
+  /** Holds the mailbox and timers of an actor and of its ports, or lets them go on. False: no such actor. */
+  setPaused(address: string, isPaused: boolean): boolean {
     const member = this.#members.get(address)
     if (member === undefined) return false
-    member.paused = false
-    this.#continue(member)
+    member.paused = isPaused
+    if (!isPaused) this.#continue(member)
+    for (const child of member.children) if (isPort(child)) this.setPaused(child, isPaused)
     return true
   }
 

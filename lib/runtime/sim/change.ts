@@ -67,7 +67,7 @@ function apply(world: World, fault: WorldChange): void {
     case 'restartActor':
       return world.restart(root => root.address === fault.actor)
     case 'pauseActor':
-      return void world.place(fault.actor)?.dispatcher?.pause(fault.actor)
+      return void world.place(fault.actor)?.dispatcher?.setPaused(fault.actor, true)
     case 'resumeActor':
       return resumeActor(world, fault.actor)
     case 'crashThread':
@@ -135,7 +135,7 @@ function refuseRoot(machine: string): void {
 
 function resumeActor(world: World, address: string): void {
   const thread = world.place(address)
-  if (thread?.dispatcher?.resume(address) === true) thread.job(() => {})
+  if (thread?.dispatcher?.setPaused(address, false) === true) thread.job(() => {})
 }
 
 function holdThreads(world: World, hold: boolean, machine: string, name?: string): void {

@@ -227,11 +227,11 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   }
 
   async pause(address: string): Promise<boolean> {
-    return this.dispatcher.pause(address)
+    return this.dispatcher.setPaused(address, true)
   }
 
   async resume(address: string): Promise<boolean> {
-    const resumed = this.dispatcher.resume(address)
+    const resumed = this.dispatcher.setPaused(address, false)
     this.#schedule()
     return resumed
   }

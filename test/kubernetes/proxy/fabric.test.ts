@@ -199,10 +199,10 @@ t.test('services reach their pods, from the right address', { skip }, async t =>
   harness.tell('control-0/apiserver', 'change', slice('empty', one.at, [], '3'))
   t.equal(await eventually(() => said(`${S}.0.12`, 80), 'ECONNREFUSED'), 'ECONNREFUSED')
 
-  harness.dispatcher.pause('worker-1/kube-proxy')
+  harness.dispatcher.setPaused('worker-1/kube-proxy', true)
   t.equal(await said(`${S}.0.10`, 80, `${P}.1.7`), 'ECONNRESET', 'a node whose kube-proxy holds still reaches nothing')
   t.match(await said('127.0.0.1', nodePort), / sees /, 'clients from outside go on')
-  harness.dispatcher.resume('worker-1/kube-proxy')
+  harness.dispatcher.setPaused('worker-1/kube-proxy', false)
   harness.posted()
   t.match(await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /), / sees /)
   harness.dispatcher.kill('worker-1/kube-proxy', 'test')

@@ -76,6 +76,22 @@ export const time: readonly Case[] = [
     })
   ),
   {
+    name: 'the ports of an actor are paused with it',
+    async run(t, h) {
+      await h.start(a)
+      await h.start(b)
+      const kept = (): unknown[] => linesOf(h, `${b}:jar`, 'jar').map(({ fields }) => fields.text)
+      await play(h, b, { do: 'port', text: 'before' })
+      await h.until('the port is open', () => kept().length === 1)
+      await h.pause({ actor: b })
+      await play(h, a, { do: 'ask', to: `${b}:jar`, type: 'keep', body: 'meanwhile', timeoutMs: 60_000, tag: 'kept' })
+      await h.pass(50)
+      t.strictSame(kept(), ['before'])
+      await h.resume({ actor: b })
+      await h.until('the port went on', () => kept().length === 2)
+    }
+  },
+  {
     name: 'stop overtakes messages that wait',
     async run(t, h) {
       await h.start(a)

@@ -235,7 +235,7 @@ t.test('a member that holds still is passed over before its clients give up', as
   const cluster = await TestCluster.start({ members: 2 })
   t.teardown(() => cluster.close())
   const watching = cluster.watch(`${configMaps}?watch=1`)
-  cluster.host.dispatcher.pause('control-0/store')
+  cluster.host.dispatcher.setPaused('control-0/store', true)
   const [read, write] = await Promise.all([
     cluster.get(`${configMaps}?timeout=3s`),
     cluster.post(`${configMaps}?timeout=3s`, configMap('a'))
@@ -251,10 +251,10 @@ t.test('a read waits for a store that stalls for some seconds, as etcd does', as
   t.teardown(() => cluster.close())
   await cluster.post(configMaps, configMap('a'))
   const stores = ['control-0/store', 'control-1/store']
-  for (const store of stores) cluster.host.dispatcher.pause(store)
+  for (const store of stores) cluster.host.dispatcher.setPaused(store, true)
   const reads = [cluster.get(`${configMaps}/a`), cluster.get(configMaps)]
   await sleep(4_000)
-  for (const store of stores) cluster.host.dispatcher.resume(store)
+  for (const store of stores) cluster.host.dispatcher.setPaused(store, false)
   for (const { status } of await Promise.all(reads)) t.equal(status, 200)
 })
 
