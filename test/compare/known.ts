@@ -85,6 +85,11 @@ export const known: readonly Known[] = [
     is: /^Event\[.*FailedScheduling: .*(could not find v1\.PersistentVolumeClaim|persistentvolumeclaim "[\w-]+" not found)/,
     why: 'a scheduler tells this if it sees a pod before it sees the claim that was made for it'
   },
+  {
+    at: /^statefulset-claims: deleted/,
+    is: /^Event\[.*FailedScheduling: .*persistentvolumeclaim "[\w-]+" is being deleted/,
+    why: 'the garbage collector deletes a pod and its claim side by side: a scheduler tells this if it hears of the claim first'
+  },
 
   // Upstream's accidents.
   {
