@@ -38,7 +38,7 @@ export const guarding: Topic = {
     t.equal(await kubectl('get', 'secret', 'quiet', '-o', 'jsonpath={.data.word}'), btoa(word))
     const disks = join(cluster.dataDir, 'disks')
     const files = readdirSync(disks, { recursive: true, withFileTypes: true }).filter(file => file.isFile())
-    const texts = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1'))
+    const texts = files.map(({ parentPath, name }) => textUnlessGone(join(parentPath, name)))
     t.ok(
       texts.some(text => text.includes('/registry/secrets/guarding/quiet')),
       'the store keeps it'
@@ -53,5 +53,15 @@ export const guarding: Topic = {
     })
     t.hasStrict(event, { user: { groups: ['system:masters'] }, objectRef: { resource: 'secrets' }, responseStatus: { code: 201 } })
     t.notOk(JSON.stringify(event).includes(btoa(word)))
+  }
+}
+
+/** The volumes of other topics go while the disks are read. */
+function textUnlessGone(file: string): string {
+  try {
+    return readFileSync(file, 'latin1')
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return ''
+    throw error
   }
 }
