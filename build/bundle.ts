@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { actorNames as roster } from '../actors/roster.js'
+import { sharedBundles } from '../lib/cluster/index.js'
 import { apart, filesApart } from './bundles/apart.js'
 import { makeCommand } from './bundles/command.js'
 import { besideTheBundles, bundleLibraries } from './bundles/libraries.js'
@@ -18,17 +19,13 @@ import { buildPage } from './page/page.js'
 const root = fileURLToPath(new URL('../', import.meta.url))
 const checkout = fileURLToPath(new URL('../../', import.meta.url))
 
-const manager = ['controller-manager', 'controller']
-/** Actors that share a thread, by the name of its code. */
-const together: Readonly<Record<string, readonly string[]>> = {
-  'controller-manager': manager,
-  containers: ['containers', 'container'],
-  node: ['kubelet', 'kube-proxy']
+/** Supervisors run in the main thread. Controllers and containers run the code of the actor that starts them. */
+const threadStarters = roster.filter(name => !['supervisor', 'controller', 'container'].includes(name))
+/** The actors in each thread's bundle, by the bundle's name. */
+const threadBundles: Readonly<Record<string, readonly string[]>> = {
+  ...Object.fromEntries(threadStarters.map(actor => [actor, [actor]])),
+  ...sharedBundles
 }
-/** Supervisors run in the main thread. */
-const alone = roster.filter(name => name !== 'supervisor' && !Object.values(together).flat().includes(name))
-/** What shares a thread where the control plane has one. */
-const controlPlane = ['store', 'apiserver', ...manager]
 
 const common = {
   bundle: true,
@@ -95,13 +92,10 @@ export async function bundle(): Promise<void> {
     makeCommand(`${outdir}/kabuki.js`)
     return metafile
   })
-  const threads = Object.entries({
-    ...Object.fromEntries(alone.map(actor => [actor, [actor]])),
-    ...together,
-    'control-plane': controlPlane
-  })
   const compiled = [
-    ...threads.map(([name, actors]) => compile({ name, file: `thread-${name}.cjs`, contents: threadOf(actors), actors }, outdir)),
+    ...Object.entries(threadBundles).map(([name, actors]) =>
+      compile({ name, file: `thread-${name}.cjs`, contents: threadOf(actors), actors }, outdir)
+    ),
     compile({ name: 'up', file: upFile, contents: "export { up } from './bin/commands/up/up.js'", actors: [] }, outdir),
     // Programs that tests start again and again.
     ...['etcd', 'apiserver'].map(name =>

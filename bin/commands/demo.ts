@@ -42,7 +42,7 @@ const say = (text: string): void => write(`${text}\n`)
 export async function demo(): Promise<void> {
   const startedMs = performance.now()
   say('Starting a cluster of 3 store members, a control plane and 3 worker machines.')
-  say('Every component is an actor in a worker thread.')
+  say('Every component is an actor in a thread of its own.')
   const { signal } = new Interruption()
   const cluster = await Cluster.start({ nodeGraceMs, signal })
   // What is under way fails with its cluster; that is no news to who asked for it.

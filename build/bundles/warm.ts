@@ -41,7 +41,7 @@ async function warm(outdir: string, shape: Partial<ClusterOptions>): Promise<voi
   const channel = new BroadcastChannel(channelName)
   const running = new Set<string>()
   const workerUrl = (actor: string): string => {
-    const name = shape.threads === 'one' && actor === 'store' ? 'control-plane' : bundleOf(actor)
+    const name = bundleOf(actor, shape)
     running.add(name)
     writeFileSync(join(outdir, `warm-${name}.cjs`), `${loaderOf(name)}${writerOf(name)}`)
     return pathToFileURL(join(outdir, `warm-${name}.cjs`)).href

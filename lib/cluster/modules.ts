@@ -1,5 +1,7 @@
 // Modules: where the bundles are that threads load, from wherever this file runs.
 
+import type { ClusterShape } from '../plan/index.js'
+
 const bundle = import.meta.url.includes('/bundle/') ? './' : '../../bundle/'
 
 /** What `startCluster` runs. */
@@ -8,10 +10,24 @@ export const processUrl = new URL(`${bundle}cluster-process.js`, import.meta.url
 export const outerUrl = new URL(`${bundle}outer-process.js`, import.meta.url)
 export const janitorUrl = new URL(`${bundle}janitor-process.js`, import.meta.url)
 export const rosterUrl = new URL(`${bundle}roster.js`, import.meta.url).href
-/** They share threads, and either may be the first in one. */
-export const bundleOf = (actor: string): string => (actor === 'kubelet' || actor === 'kube-proxy' ? 'node' : actor)
-/** `name:URL` is made of a module of the user's, which only the roster can load. */
-export const workerUrl = (actor: string): string =>
-  new URL(actor.includes(':') ? `${bundle}worker-main.js` : `${bundle}thread-${bundleOf(actor)}.cjs`, import.meta.url).href
-/** Where the control plane shares a thread, that of the store, which comes first. */
-export const sharedWorkerUrl = (actor: string): string => workerUrl(actor === 'store' ? 'control-plane' : actor)
+
+/** The bundles that hold the code of several actors. Each other actor has a bundle of its own name, and so has the kube-proxy. */
+export const sharedBundles = {
+  'controller-manager': ['controller-manager', 'controller'],
+  containers: ['containers', 'container'],
+  kubelet: ['kubelet', 'kube-proxy'],
+  'control-plane': ['store', 'apiserver', 'controller-manager', 'controller']
+} as const
+
+type Layout = Partial<Pick<ClusterShape, 'threads' | 'nodeThreads'>>
+
+/** Returns the bundle of a thread that starts for this actor. It also holds the actors that will share the thread. */
+export function bundleOf(actor: string, { threads, nodeThreads }: Layout): string {
+  if (threads === 'one' && actor === 'store') return 'control-plane' // The store starts first.
+  if (nodeThreads === 'one' && actor === 'kube-proxy') return 'kubelet' // Either may start first.
+  return actor
+}
+
+/** An actor `name:URL` comes from a user's module, which only the roster can load. */
+export const workerUrl = (actor: string, layout: Layout = {}): string =>
+  new URL(actor.includes(':') ? `${bundle}worker-main.js` : `${bundle}thread-${bundleOf(actor, layout)}.cjs`, import.meta.url).href

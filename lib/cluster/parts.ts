@@ -15,7 +15,7 @@ import { heapLimitsOf } from './heaps.js'
 import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
 import type { Membership } from './members/membership.js'
-import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
+import { rosterUrl, workerUrl } from './modules.js'
 import { apiAddressesOf, checkAdvertised, openNetwork, routedOf, withServiceRange } from './network.js'
 import { type Credentials, credentialsOf, sharedKeysFile } from './pki/credentials.js'
 import { writeKubeconfigs } from './pki/kubeconfig.js'
@@ -133,7 +133,7 @@ function startRuntime(
   return ClusterRuntime.start({
     dataDir,
     rosterUrl: options.rosterUrl ?? rosterUrl,
-    workerUrl: options.workerUrl ?? (shape.threads === 'one' ? sharedWorkerUrl : workerUrl),
+    workerUrl: options.workerUrl ?? (actor => workerUrl(actor, shape)),
     heapLimitsOf: actor => heapLimitsOf(shape, actor),
     clusterMs: resumeClusterMs(facts, Date.now()),
     scale: options.timeScale ?? 1,

@@ -75,6 +75,8 @@ export interface ClusterShape {
   readonly advertiseAddress: string | undefined
   /** `one`: the control plane shares a thread. It starts sooner, takes less memory, and does less at once. */
   readonly threads: 'each' | 'one'
+  /** `one`: the kubelets and kube-proxies of the first eight nodes share a thread. It takes less memory, and they all end if one hangs. */
+  readonly nodeThreads: 'each' | 'one'
 }
 
 export const defaultShape: ClusterShape = {
@@ -112,5 +114,6 @@ export const defaultShape: ClusterShape = {
   allowsAll: false,
   serviceCidr: '',
   advertiseAddress: undefined,
-  threads: 'each'
+  threads: 'each',
+  nodeThreads: 'each'
 }

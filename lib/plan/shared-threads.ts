@@ -1,29 +1,30 @@
 // SharedThreads: which kubelets and kube-proxies run in one thread.
 //
-// A thread for each would take 13 MB and 60 ms, and compile the same code anew: threads are most of what a start and an idle cluster cost.
-// What runs containers shares none: a machine that is paused has to hold still, and its containers' programs are no actors.
+// By default each has its own thread on the first eight nodes, so a fault or a hang of one does not affect another. Further nodes share
+// threads, because each thread takes about 13 MB and 60 ms to start. The actors that run containers never share a thread: a paused
+// machine must stop its containers' programs, which are not actors.
 
 import type { ClusterShape } from './shape.js'
 
-/** The first nodes are those that people look at and break: the others do not hold them up. Their kubelets and proxies have one thread. */
+/** People look at the first nodes and break them, so the other nodes never share a thread with these. */
 const firstNodes = 8
-/** Of the others, kubelets have one and proxies another. A thousand simulated kubelets have less to do than the API server's one thread. */
+/** After those, kubelets share threads, and so do kube-proxies. A thousand simulated kubelets have less to do than the API server. */
 const nodesPerThread = { simulated: 1000, others: 100 } as const
 
-/** Nodes, counted from 0. */
+/** A range of nodes, counted from 0. */
 interface Mates {
   readonly first: number
   readonly last: number
 }
 
-/** The nodes that share threads with this one; undefined: it has its own, as has one that was added. */
+/** Returns the nodes that share threads with this one, or undefined if it has its own threads. An added node always has its own. */
 export function matesOf(
-  { nodes, runtime }: ClusterShape,
+  { nodes, runtime, nodeThreads }: ClusterShape,
   { hasThreads }: { readonly hasThreads?: boolean },
   index: number
 ): Mates | undefined {
   if (index >= nodes || hasThreads !== true) return undefined
-  if (index < firstNodes) return { first: 0, last: Math.min(firstNodes, nodes) - 1 }
+  if (index < firstNodes) return nodeThreads === 'one' ? { first: 0, last: Math.min(firstNodes, nodes) - 1 } : undefined
   const count = runtime === 'simulated' ? nodesPerThread.simulated : nodesPerThread.others
   const first = index - ((index - firstNodes) % count)
   return { first, last: Math.min(first + count, nodes) - 1 }

@@ -39,18 +39,19 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
     t.match(await cluster.kubectlOk('get', 'nodes'), /worker-1 +Ready/)
   })
 
-  await t.test('the nodes have one thread, each other component its own, a controller without work none', async t => {
+  await t.test('each component runs in a thread of its own, a controller without work in none', async t => {
     const { actors, threads } = await cluster.status()
     const expected = ['control-0/store', 'control-1/store', 'control-2/store', 'control-0/apiserver', 'control-0/controller-manager']
-    const components = [...expected, 'control-0/scheduler', 'worker-1/kubelet', 'root/fabric']
+    const ofNodes = [1, 2, 3].flatMap(number => [`worker-${number}/kubelet`, `worker-${number}/kube-proxy`])
+    const components = [...expected, 'control-0/scheduler', ...ofNodes, 'root/fabric']
     const ids = components.map(address => {
       const thread = actors.find(actor => actor.address === address)?.thread
       return threads.find(({ name }) => name === thread)?.threadId
     })
     t.notOk(ids.includes(undefined), `every component runs: ${components.filter((_, index) => ids[index] === undefined)}`)
     t.equal(new Set(ids).size, components.length, 'thread ids are distinct')
-    const ofNodes = actors.filter(({ actor }) => actor === 'kubelet' || actor === 'kube-proxy')
-    t.strictSame([ofNodes.length, new Set(ofNodes.map(({ thread }) => thread)).size], [6, 1])
+    const unnamed = components.filter(address => !threads.some(({ name }) => name === address))
+    t.strictSame(unnamed, [], 'each thread has the name of its component')
     t.notOk(actors.some(({ address }) => address === 'control-0/deployment-controller'))
   })
 

@@ -15,12 +15,19 @@ t.test('which node shares its thread', async t => {
       .machines.flatMap(({ children }) => children)
       .find(child => child.address === address)?.thread
   const cases: [shape: Partial<ClusterShape>, address: string, thread: string][] = [
-    [{ nodes: 3 }, 'worker-3/kubelet', 'root/nodes-1-3'],
-    [{ nodes: 20 }, 'worker-8/kubelet', 'root/nodes-1-8'],
+    [{ nodes: 3 }, 'worker-3/kubelet', 'worker-3/kubelet'],
+    [{ nodes: 3 }, 'worker-1/kube-proxy', 'worker-1/kube-proxy'],
+    [{ nodes: 3, threads: 'one' }, 'worker-1/kubelet', 'worker-1/kubelet'],
+    [{ nodes: 20 }, 'worker-8/kubelet', 'worker-8/kubelet'],
+    [{ nodes: 20 }, 'worker-8/kube-proxy', 'worker-8/kube-proxy'],
+    [{ nodes: 1200, runtime: 'simulated' }, 'worker-8/kubelet', 'worker-8/kubelet'],
+    [{ nodes: 3, nodeThreads: 'one' }, 'worker-3/kubelet', 'root/nodes-1-3'],
+    [{ nodes: 3, nodeThreads: 'one' }, 'worker-1/kube-proxy', 'root/nodes-1-3'],
+    [{ nodes: 20, nodeThreads: 'one' }, 'worker-8/kubelet', 'root/nodes-1-8'],
+    [{ nodes: 20, nodeThreads: 'one' }, 'worker-9/kubelet', 'root/kubelet-9-20'],
     [{ nodes: 20 }, 'worker-9/kubelet', 'root/kubelet-9-20'],
     [{ nodes: 20 }, 'worker-20/kubelet', 'root/kubelet-9-20'],
     [{ nodes: 20 }, 'worker-20/kube-proxy', 'root/kube-proxy-9-20'],
-    [{ nodes: 3 }, 'worker-1/kube-proxy', 'root/nodes-1-3'],
     [{ nodes: 254 }, 'worker-201/kube-proxy', 'root/kube-proxy-109-208'],
     [{ nodes: 20 }, 'worker-20/containers', 'worker-20/containers'],
     [{ nodes: 100, runtime: 'simulated' }, 'worker-9/kubelet', 'root/kubelet-9-100'],

@@ -90,6 +90,11 @@ function components(up: Command): void {
     .option('--scheduler-plugin <module>', 'a JS module that has a say in where pods go: trusted code; may be given several times', several)
     .option('--node-grace <duration>', 'how long a node may be silent before it is NotReady; default: 50s', duration(timerMsMax, 1_000))
     .addOption(
+      new Option('--node-threads <how>', 'whether the kubelets and kube-proxies of the first eight nodes have a thread each, or share one')
+        .choices(['each', 'one'])
+        .default('each')
+    )
+    .addOption(
       new Option('--proxy-mode <mode>', 'how kube-proxies choose an endpoint').choices(Object.keys(proxyModes)).default('userspace')
     )
     .option(

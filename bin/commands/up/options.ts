@@ -23,6 +23,7 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
   readonly apiservers: number
   readonly enableAdmissionPlugins?: string
   readonly proxyMode: ProxyMode
+  readonly nodeThreads: 'each' | 'one'
   readonly controllerManagers: number
   readonly schedulers: number
   readonly schedulerConfig?: string
@@ -102,6 +103,7 @@ const shapeOf = (options: UpOptions): ClusterOptions => ({
   ...(options.memberKeys === undefined ? {} : { memberKeys: options.memberKeys }),
   apiservers: options.apiservers,
   proxyMode: options.proxyMode,
+  nodeThreads: options.nodeThreads,
   ...(options.enableAdmissionPlugins === undefined ? {} : { admissionPlugins: [options.enableAdmissionPlugins] }),
   controllerManagers: options.controllerManagers,
   schedulers: options.schedulers,

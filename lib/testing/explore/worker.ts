@@ -20,7 +20,14 @@ export interface Played {
 }
 
 /** Pods take a moment to start and to end, as real ones do. That costs no real time, since `settled()` skips it. */
-const clusterDefaults: StartOptions = { nodes: 1, runtime: 'simulated', loopbackPods: true, threads: 'one', podDelayMs: 2_000 }
+const clusterDefaults: StartOptions = {
+  nodes: 1,
+  runtime: 'simulated',
+  loopbackPods: true,
+  threads: 'one',
+  nodeThreads: 'one',
+  podDelayMs: 2_000
+}
 
 export class Worker implements Stage {
   readonly cluster: RunningCluster
