@@ -249,6 +249,35 @@ t.test('watches are held back, and then miss nothing', async t => {
   await close(early, later, spared)
 })
 
+t.test('a watch is held until the last rule that holds it ends', async t => {
+  const watching = await watchFromNow()
+  const [short, long] = ['short', 'long'].map(id => ({ id, effect: { is: 'watch', how: 'hold' } }))
+  const apiservers = ['control-0/apiserver']
+  await tell('enforce', { rules: [short], apiservers })
+  await tell('enforce', { rules: [short, long], apiservers })
+  await until('both hold it', () => counter.counts.short?.held === 1 && counter.counts.long?.held === 1)
+  await store('stacked-1')
+  await tell('enforce', { rules: [long], apiservers })
+  await store('stacked-2')
+  t.strictSame(watching.types, [])
+  await enforce()
+  await until('it is told', () => watching.events.length === 2)
+  t.strictSame([watching.types, watching.ended], [['ADDED stacked-1', 'ADDED stacked-2'], undefined])
+  await close(watching)
+})
+
+t.test('a rule that makes a request wait does not hide it from later rules', async t => {
+  for (const changes of [false, true]) {
+    await enforce({ user: admin, changes, effect: { is: 'wait', at: 'before', delayMs: 1 } }, { user: admin, changes, effect: fail(500) })
+    t.equal((await create('hidden')).status, 500)
+    await enforce(
+      { user: admin, changes, effect: { is: 'wait', at: 'after', delayMs: 1 } },
+      { user: admin, changes, effect: { is: 'lose', by: 'timeout' } }
+    )
+    t.equal((await create(`lost-${changes}`)).status, 504)
+  }
+})
+
 t.test('a watch that holds back too much ends behind what it has', async t => {
   const watching = await watchFromNow()
   await enforce({ effect: { is: 'watch', how: 'hold' } })

@@ -78,9 +78,25 @@ function* befall(matched: Matched, rules: readonly ApiRule[]): Flow<Answer | und
     rules.filter(({ changes }) => changes !== true)
   )
   routeAgain(matched)
-  if (rule !== undefined) return yield* suffer(matched, rule)
+  if (rule !== undefined)
+    return yield* suffer(
+      passingOn(matched, rule, [
+        ...after(
+          rule,
+          rules.filter(({ changes }) => changes !== true)
+        ),
+        ...ofChanges
+      ]),
+      rule
+    )
   return yield* ofChanges.length === 0 ? matched.serve() : befallChange(matched, ofChanges)
 }
+
+const after = (rule: ApiRule, rules: readonly ApiRule[]): readonly ApiRule[] => rules.slice(rules.indexOf(rule) + 1)
+
+/** A rule that only makes a request wait does not hide it from the other rules: they are drawn when it is served. */
+const passingOn = (matched: Matched, { effect }: ApiRule, others: readonly ApiRule[]): Matched =>
+  effect.is === 'wait' && others.length > 0 ? { ...matched, serve: () => befall(matched, others) } : matched
 
 /**
  * A rule that acts before the commit ends the verb there, so that the request holds no place in any queue while it waits. If the rule lets it go
@@ -104,9 +120,17 @@ function* befallChange(matched: Matched, rules: readonly ApiRule[]): Flow<Answer
   exchange.incoming.commits = commits
   exchange.call &&= { ...exchange.call, commits }
   const answer = yield* matched.serve()
-  if (seen.fired !== undefined) return yield* suffer(matched, seen.fired)
-  const late = seen.hasChanged && (yield* draw(faults, rules.filter(actsAfter)))
-  return late === undefined ? answer : yield* suffer(matched, late, answer)
+  const late = rules.filter(actsAfter)
+  if (seen.fired !== undefined) return yield* suffer(passingOn(matched, seen.fired, [...after(seen.fired, early), ...late]), seen.fired)
+  return seen.hasChanged ? yield* befallAnswer(matched, late, answer) : answer
+}
+
+/** For a request that has been served. */
+function* befallAnswer(matched: Matched, rules: readonly ApiRule[], answer: Answer | undefined): Flow<Answer | undefined> {
+  const rule = yield* draw(matched.faults, rules)
+  if (rule === undefined) return answer
+  const given = yield* suffer(matched, rule, answer)
+  return rule.effect.is === 'wait' && given === answer ? yield* befallAnswer(matched, after(rule, rules), answer) : given
 }
 
 const actsAfter = ({ effect }: ApiRule): boolean => effect.is === 'lose' || (effect.is === 'wait' && effect.at === 'after')

@@ -1,8 +1,9 @@
 // WatchFaults: ends, resets, expires, silences or holds back the watches that rules match: those that are open, and those that come later.
 //
 // Guarantee: no event is dropped within a watch. A client gets a prefix of its events, in order; where the rest cannot follow, the watch ends.
+// Several rules can hold one watch. It continues when the last of them lets go, and their delays add up.
 
-import { type Flow, open, type Sink, type Source } from '../../../runtime/actor/index.js'
+import { type Flow, open, type Sink, type Source, sleep } from '../../../runtime/actor/index.js'
 import { binaryText } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
 import { attributesOf } from '../authorization/authorizer.js'
@@ -28,8 +29,8 @@ export function watchFaults(ctx: ServerContext, faults: ApiFaults, rules: readon
 
 const holds = ({ how }: WatchEffect): boolean => how === 'hold' || how === 'silence' || how === 'gap'
 
-function canBefall(effect: WatchEffect, { isDiverted, call: { query } }: OpenWatch): boolean {
-  if (effect.before === undefined) return !(isDiverted && holds(effect))
+function canBefall(effect: WatchEffect, { call: { query } }: OpenWatch): boolean {
+  if (effect.before === undefined) return true
   const revision = Number(query.get('resourceVersion'))
   return revision > 0 && revision < effect.before && !flag(query, 'sendInitialEvents')
 }
@@ -45,11 +46,22 @@ function* befall(ctx: ServerContext, faults: ApiFaults, rules: readonly ApiRule[
   const effect = rule.effect as WatchEffect
   if (effect.how === 'expire') return expire(watch)
   if (!holds(effect)) return watch.close(effect.how === 'reset' ? 'abort' : 'end')
-  if (watch.isDiverted) return
-  const held = new HeldEvents(ctx, effect, faults.countsMissed && (() => ctx.tell(faults.counter, 'missed', { id: rule.id })))
-  watch.divert(held)
-  ctx.run(holdBack(ctx, faults, rule.id, watch, held))
+  const held = (watch.isDiverted && heldOf.get(watch)) || new HeldEvents(ctx)
+  const holder = { effect, onFirstEvent: faults.countsMissed && (() => ctx.tell(faults.counter, 'missed', { id: rule.id })) }
+  held.add(holder)
+  if (!watch.isDiverted) watch.divert(held)
+  heldOf.set(watch, held)
+  ctx.run(holdBack(ctx, faults, rule.id, watch, held, holder))
+  yield* befall(ctx, faults, rules.slice(rules.indexOf(rule) + 1), watch)
 }
+
+/** One rule's hold on a watch. */
+interface Holder {
+  readonly effect: WatchEffect
+  onFirstEvent: (() => void) | undefined
+}
+
+const heldOf = new WeakMap<OpenWatch, HeldEvents>()
 
 /** Stands in for the client of a watch, and keeps what that is to be told. */
 class HeldEvents implements Sink<Uint8Array> {
@@ -58,32 +70,44 @@ class HeldEvents implements Sink<Uint8Array> {
   readonly credit = 1
   /** False: the watch has said all that it will. */
   open = true
-  readonly effect: WatchEffect
+  /** A rule has dropped events, so the watch cannot continue. */
+  loss: 'silence' | 'gap' | undefined
+  readonly holders = new Set<Holder>()
   readonly #ctx: ServerContext
-  readonly #pieces: { readonly bytes: Uint8Array; readonly dueMs: number }[] = []
+  readonly #pieces: { readonly bytes: Uint8Array; readonly cameMs: number }[] = []
   #bytes = 0
-  #onFirstEvent: (() => void) | undefined
+  #isSending = false
 
-  constructor(ctx: ServerContext, effect: WatchEffect, onFirstEvent: (() => void) | undefined) {
+  constructor(ctx: ServerContext) {
     this.#ctx = ctx
-    this.#onFirstEvent = onFirstEvent
-    this.effect = effect
+  }
+
+  add(holder: Holder): void {
+    const { how } = holder.effect
+    this.holders.add(holder)
+    if (how === 'gap' || how === 'silence') this.loss = this.loss === 'gap' ? 'gap' : how
+  }
+
+  /** Infinite while a rule without a delay holds the watch. */
+  get delayMs(): number {
+    return [...this.holders].reduce((sum, { effect }) => sum + (effect.delayMs ?? Number.POSITIVE_INFINITY), 0)
   }
 
   /** When the oldest piece is to be sent. Undefined: there is none. */
   get dueMs(): number | undefined {
-    return this.#pieces[0]?.dueMs
+    return this.#pieces[0] && this.#pieces[0].cameMs + this.delayMs
   }
 
   push(bytes: Uint8Array): boolean {
-    if (this.#onFirstEvent !== undefined && !isBookmark(bytes)) {
-      this.#onFirstEvent()
-      this.#onFirstEvent = undefined
+    for (const holder of this.holders) {
+      if (holder.onFirstEvent === undefined || isBookmark(bytes)) continue
+      holder.onFirstEvent()
+      holder.onFirstEvent = undefined
     }
-    if (this.effect.how !== 'hold') return true
+    if (this.loss !== undefined) return true
     if (this.#bytes > heldBytesMax) this.open = false
     if (!this.open) return false
-    this.#pieces.push({ bytes, dueMs: this.#ctx.nowMs + (this.effect.delayMs ?? 0) })
+    this.#pieces.push({ bytes, cameMs: this.#ctx.nowMs })
     this.#bytes += bytes.length
     return true
   }
@@ -92,45 +116,53 @@ class HeldEvents implements Sink<Uint8Array> {
     this.open = false
   }
 
-  /** Sends what is due by then, at the client's pace. */
-  *send(watch: OpenWatch, byMs: number): Flow<void> {
-    while (!watch.isOver && this.dueMs !== undefined && this.dueMs <= byMs) {
+  /** Sends what is due, at the client's pace. Only one flow sends at a time, so the order is kept. */
+  *send(watch: OpenWatch): Flow<void> {
+    while (this.#isSending) yield* sleep('real', lookMsMin)
+    this.#isSending = true
+    while (!watch.isOver && this.dueMs !== undefined && this.dueMs <= this.#ctx.nowMs) {
       const { bytes } = this.#pieces.shift() as { readonly bytes: Uint8Array }
       this.#bytes -= bytes.length
       if (!(yield* watch.client.send(bytes))) watch.close('abort')
     }
+    this.#isSending = false
   }
 }
 
 /** In JSON and in protobuf an event begins with its type. */
 const isBookmark = (event: Uint8Array): boolean => binaryText(event.subarray(0, 24)).includes('BOOKMARK')
 
-function* holdBack(ctx: ServerContext, { counter }: ApiFaults, id: string, watch: OpenWatch, held: HeldEvents): Flow<void> {
+function* holdBack(ctx: ServerContext, { counter }: ApiFaults, id: string, watch: OpenWatch, held: HeldEvents, holder: Holder): Flow<void> {
+  const { record } = watch.call
   const hold = yield* open(counter, counterTimeoutMs, 'hold', { id })
   if (hold.ok) {
-    const { record } = watch.call
     if (record !== undefined) record.isHeld = true
-    yield* untilReleased(ctx, hold.value, watch, held)
-    if (record !== undefined) record.isHeld = false
+    yield* untilReleased(ctx, hold.value, watch, held, holder)
     hold.value.close()
   }
-  if (held.effect.how === 'gap') return expire(watch)
-  yield* held.send(watch, Number.POSITIVE_INFINITY)
+  held.holders.delete(holder)
+  // After a loss a rule that only delays has nothing left to deliver.
+  if (held.loss !== undefined && Number.isFinite(held.delayMs)) held.holders.clear()
+  if (held.holders.size > 0) return
+  if (record !== undefined) record.isHeld = false
+  yield* held.send(watch)
+  if (held.holders.size > 0) return // Another rule has begun meanwhile.
+  if (held.loss === 'gap') return expire(watch)
   // A silent watch has kept nothing, so it cannot go on: its client resumes from the last event that it saw.
-  if (held.open && held.effect.how === 'hold') watch.divert(undefined)
+  if (held.open && held.loss === undefined) watch.divert(undefined)
   else watch.close('end')
 }
 
 /** So long after its client has left, a watch may still count as held. */
 const goneMsMax = 500
 
-function* untilReleased(ctx: ServerContext, hold: Source<null>, watch: OpenWatch, held: HeldEvents): Flow<void> {
-  const { delayMs } = held.effect
+function* untilReleased(ctx: ServerContext, hold: Source<null>, watch: OpenWatch, held: HeldEvents, holder: Holder): Flow<void> {
+  const { delayMs } = holder.effect
   while (!watch.isOver) {
     const waitMs = delayMs === undefined ? goneMsMax : held.dueMs === undefined ? Math.max(lookMsMin, delayMs) : held.dueMs - ctx.nowMs
     if ((yield* hold.next(Math.max(1, Math.min(goneMsMax, waitMs)))).kind !== 'idle') return
     if (delayMs === undefined) continue
-    yield* held.send(watch, ctx.nowMs)
+    yield* held.send(watch)
     if (!held.open && held.dueMs === undefined) return
   }
 }
