@@ -103,10 +103,10 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
       state.lazyStart.started(definition)
       start(ctx, state, definition)
     },
-    keepDown(ctx, state, { addresses }) {
+    keepDown(ctx, state, { addresses, runningOn = [] }) {
       const released = [...state.needed].filter(definition => state.held.includes(addressOf(ctx, definition)))
       state.held = addresses
-      for (const address of addresses) if (state.children.has(address)) ctx.stopActor(address, 'killed')
+      for (const address of addresses) if (state.children.has(address) && !runningOn.includes(address)) ctx.stopActor(address, 'killed')
       for (const definition of released) {
         state.restarts.delete(definition.name)
         start(ctx, state, definition)
@@ -166,8 +166,8 @@ const ofLeader = ({ children, unelected }: ManagerState): string[] =>
 
 /** `down`: the controllers that are kept down, or wait for their restart. */
 function show(ctx: ManagerContext, { elector, children, needed, held, holder }: ManagerState): void {
-  const missed = [...needed].map(definition => addressOf(ctx, definition)).filter(address => !children.has(address))
-  const down = [...new Set([...held, ...missed])].join(' ')
+  const wanted = new Set([...held, ...[...needed].map(definition => addressOf(ctx, definition))])
+  const down = [...wanted].filter(address => !children.has(address)).join(' ')
   ctx.show({
     leader: elector.leading,
     ...(elector.leading && { controllers: children.size }),

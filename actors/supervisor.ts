@@ -31,12 +31,14 @@ interface Held {
   readonly addresses?: readonly string[]
   /** They are children of that child, which is a `Keeper`. */
   readonly parent?: string
+  /** Those children of the `Keeper` that run are not stopped. A supervisor never stops a child that it holds. */
+  readonly mayRunOn?: true
 }
 
 /** A child with children of its own that chaos may keep down. Each life of it finds them in its arguments, as `keptDown`. */
 export interface Keeper {
-  /** From now on these, and no others, do not run. */
-  keepDown(held: { readonly addresses: readonly string[] }): Record<string, never>
+  /** From now on these, and no others, are not started. Those that run are stopped, unless they are in `runningOn`. */
+  keepDown(held: { readonly addresses: readonly string[]; readonly runningOn?: readonly string[] }): Record<string, never>
 }
 
 /** A child that brings about faults itself. Each life of it finds those in force in its arguments, as `faults`. */
@@ -82,8 +84,8 @@ export interface ChildStatus {
 interface Child {
   spec: ChildSpec
   state: 'up' | 'down' | 'given up'
-  held: boolean
   heldBelow: readonly string[]
+  runningOnBelow: readonly string[]
   upSinceMs: number
   dueMs: number // When it is to be started, while down.
   deaths: Deaths
@@ -96,6 +98,7 @@ interface SupervisorState {
   readonly children: Map<string, Child>
   readonly places: Map<string, string | null> // Which actor was placed, by address; null: displaced, and never placed again.
   readonly faults: Map<string, unknown> // By address: they also hold for a child that is dropped and added again.
+  readonly held: Set<string> // Addresses: these too stay held when they are dropped and added again.
   stopping: boolean
 }
 
@@ -119,7 +122,7 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
 
   const startDue = (ctx: SupervisorContext, state: SupervisorState): void => {
     for (const child of state.children.values()) {
-      if (child.state === 'down' && !child.held && child.dueMs <= ctx.nowMs) start(ctx, state, child)
+      if (child.state === 'down' && !state.held.has(child.spec.address) && child.dueMs <= ctx.nowMs) start(ctx, state, child)
     }
     schedule(ctx, state)
   }
@@ -132,6 +135,7 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
         children: new Map(children.map(spec => [spec.address, newChild(spec)])),
         places: new Map(),
         faults: new Map(),
+        held: new Set(),
         stopping: false
       }
       for (const child of state.children.values()) if (child.spec.onDemand !== true) start(ctx, state, child)
@@ -154,7 +158,7 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
       children: (_ctx, state) =>
         [...state.children.values()].map(child => ({
           address: child.spec.address,
-          state: child.held && child.state === 'down' ? 'held' : child.state,
+          state: state.held.has(child.spec.address) && child.state === 'down' ? 'held' : child.state,
           restarts: child.restarts,
           lastDeath: child.lastDeath
         }))
@@ -185,7 +189,7 @@ const growing = (start: (ctx: SupervisorContext, state: SupervisorState, child: 
     if (state.stopping || state.children.has(spec.address)) return
     const child = newChild(spec)
     state.children.set(spec.address, child)
-    if (spec.onDemand !== true) start(ctx, state, child)
+    if (spec.onDemand !== true && !state.held.has(spec.address)) start(ctx, state, child)
   },
   revise(ctx: SupervisorContext, state: SupervisorState, { address, args }: Pick<ChildSpec, 'address' | 'args'>): void {
     const child = state.children.get(address)
@@ -230,7 +234,9 @@ function died(ctx: SupervisorContext, policy: RestartPolicy, child: Child, reaso
 }
 
 function schedule(ctx: SupervisorContext, state: SupervisorState): void {
-  const waiting = [...state.children.values()].filter(child => child.state === 'down' && !child.held && child.dueMs !== unneeded)
+  const waiting = [...state.children.values()].filter(
+    child => child.state === 'down' && !state.held.has(child.spec.address) && child.dueMs !== unneeded
+  )
   const dues = waiting.map(child => child.dueMs)
   if (dues.length > 0) ctx.timer('restart', 'real', Math.min(...dues) - ctx.nowMs)
 }
@@ -238,8 +244,8 @@ function schedule(ctx: SupervisorContext, state: SupervisorState): void {
 const newChild = (spec: ChildSpec): Child => ({
   spec,
   state: 'down',
-  held: false,
   heldBelow: [],
+  runningOnBelow: [],
   upSinceMs: 0,
   dueMs: spec.onDemand === true ? unneeded : 0,
   deaths: noDeaths,
@@ -256,9 +262,16 @@ function chosen(state: SupervisorState, addresses: readonly string[] | undefined
   return [...state.children.values()].filter(child => addresses === undefined || addresses.includes(child.spec.address))
 }
 
-function hold(ctx: SupervisorContext, state: SupervisorState, { addresses, parent }: Held): void {
-  if (parent === undefined) for (const child of chosen(state, addresses)) child.held = true
-  else for (const child of chosen(state, [parent])) keepDown(ctx, child, [...new Set([...child.heldBelow, ...(addresses ?? [])])])
+function hold(ctx: SupervisorContext, state: SupervisorState, { addresses, parent, mayRunOn }: Held): void {
+  if (parent === undefined) {
+    for (const address of addresses ?? state.children.keys()) state.held.add(address)
+    return
+  }
+  const named = addresses ?? []
+  for (const child of chosen(state, [parent])) {
+    child.runningOnBelow = [...child.runningOnBelow.filter(address => !named.includes(address)), ...(mayRunOn === true ? named : [])]
+    keepDown(ctx, child, [...new Set([...child.heldBelow, ...named])])
+  }
 }
 
 function release(ctx: SupervisorContext, state: SupervisorState, { addresses, parent }: Held): void {
@@ -267,8 +280,8 @@ function release(ctx: SupervisorContext, state: SupervisorState, { addresses, pa
     for (const child of chosen(state, [parent])) keepDown(ctx, child, child.heldBelow.filter(stays))
     return
   }
+  for (const address of addresses ?? [...state.held]) state.held.delete(address)
   for (const child of chosen(state, addresses)) {
-    child.held = false
     if (child.dueMs !== unneeded) child.dueMs = ctx.nowMs
     if (child.state === 'given up') child.state = 'down'
     child.deaths = noDeaths // What chaos did says nothing of whether a restart helps.
@@ -278,7 +291,7 @@ function release(ctx: SupervisorContext, state: SupervisorState, { addresses, pa
 function keepDown(ctx: SupervisorContext, child: Child, addresses: readonly string[]): void {
   child.heldBelow = addresses
   const keeper = child.spec.address as Ref<Keeper>
-  ctx.run(untilHeard(child, () => ask(keeper, childTimeoutMs, 'keepDown', { addresses: child.heldBelow })))
+  ctx.run(untilHeard(child, () => ask(keeper, childTimeoutMs, 'keepDown', { addresses: child.heldBelow, runningOn: child.runningOnBelow })))
 }
 
 function setFaults(ctx: SupervisorContext, state: SupervisorState, of: { readonly address: string; readonly faults: unknown }): void {

@@ -1,20 +1,29 @@
-// kabuki down: stops the running cluster, and waits until it has ended.
+// kabuki down: stops the running cluster, and waits until it has ended. Faults end with the cluster, so it names those that were in force.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { FaultRecord } from '../../lib/faults/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../lib/io/control/node/index.js'
+import { printableLine } from '../../lib/runtime/std/index.js'
 import { type CommandOptions, call, print } from './call.js'
 
 const endTimeoutMs = 30_000
 const lookEveryMs = 20
 
 export async function down(options: CommandOptions): Promise<void> {
-  const { pid } = await call<{ pid: number }>(options, 'down', {})
+  // A cluster of an earlier release names no faults.
+  const { pid, faults = [] } = await call<{ pid: number; faults?: readonly FaultRecord[] }>(options, 'down', {})
   const untilMs = performance.now() + endTimeoutMs
   while (await answers(options)) {
     if (performance.now() > untilMs) throw new Error(`the cluster (pid ${pid}) did not stop in ${endTimeoutMs / 1000} s`)
     await sleep(lookEveryMs)
   }
-  print(options, { stopped: true, pid }, 'stopped')
+  print(options, { stopped: true, pid, discardedFaults: faults }, ['stopped', ...discardedLines(faults)].join('\n'))
+}
+
+function discardedLines(faults: readonly FaultRecord[]): string[] {
+  if (faults.length === 0) return []
+  const heading = `discarded ${faults.length === 1 ? '1 fault' : `${faults.length} faults`}, which the next start will not have:`
+  return [heading, ...faults.map(({ id, text }) => `  ${printableLine(`${id}: ${text}`)}`)]
 }
 
 const answers = ({ dataDir }: CommandOptions): Promise<boolean> =>

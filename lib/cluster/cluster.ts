@@ -217,7 +217,7 @@ export class Cluster {
    * Rejects at once if a component knows that it cannot start. Gives up after `timeoutMs` without progress: many clusters that start at once are slow, not stuck.
    */
   async ready(onProgress: (step: string) => void = () => undefined, timeoutMs = readyTimeoutMs): Promise<void> {
-    const machines = this.plan.machines.filter(({ name }) => this.#faults?.host.nodes.isGone(name) !== true)
+    const machines = this.plan.machines.filter(({ name }) => this.#faults?.host.isGone(name) !== true)
     const { knownMembers } = this.#stored
     const waiting = { board: this.runtime.facts, machines, knownMembers, stores: () => storesOf(this), onProgress, timeoutMs }
     const failure = await untilReady({ ...waiting, signal: this.#stopping.signal })

@@ -1,24 +1,21 @@
-// FaultSet: the faults in force, and the conditions that they come to.
+// FaultSet: the faults in force, and the conditions that follow from them.
 //
-// Guarantee: a way, a machine or a selection of pods is under at most one fault of each name and aspect: the latest.
+// Guarantee: faults stack. A fault that begins or ends never changes another one.
 
 import { type Fault, kindOf } from './catalogue.js'
 import { type Conditions, noConditions } from './conditions.js'
+import { isEmpty, unitsOf } from './hit.js'
 import type { Aimed, Hit } from './kind.js'
-import { keyOf } from './targets/pods.js'
 
 export interface InForce extends Aimed {
   readonly fault: Fault
-  /** It shrinks when a part of it is healed, or taken by a later fault. */
+  /** It shrinks when a part of it is healed or resumed. */
   hit: Hit
-  /** It has a share in the conditions. Otherwise it is in force for what the host holds. */
-  readonly imposes: boolean
+  /** It keeps parts down or paused, so `resume` ends it and a plain `heal` does not. */
+  readonly holds: boolean
   readonly sinceMs: number
   untilMs?: number
 }
-
-/** Ways, machines and the keys of selections: what is healed or taken over one by one. */
-export const unitsOf = ({ ways, machines, selections }: Hit): string[] => [...ways, ...machines, ...selections.map(keyOf)]
 
 export class FaultSet {
   readonly #faults = new Map<string, InForce>()
@@ -30,7 +27,7 @@ export class FaultSet {
 
   get conditions(): Conditions {
     const conditions = noConditions()
-    for (const one of this.#faults.values()) if (one.imposes) kindOf(one.fault).impose?.(conditions, one)
+    for (const one of this.#faults.values()) kindOf(one.fault).impose?.(conditions, one)
     return conditions
   }
 
@@ -50,25 +47,20 @@ export class FaultSet {
     return this.has(one) && this.#faults.delete(one.id)
   }
 
-  /** Takes what that fault hits from the earlier ones of its kind. Returns those of which nothing is left. */
-  takeOver(later: InForce): InForce[] {
-    const { aspect } = kindOf(later.fault)
-    const isAlike = ({ fault, id }: InForce): boolean =>
-      fault.action === later.fault.action && aspect?.(fault, id) === aspect?.(later.fault, later.id)
-    return later.imposes ? this.spare(new Set(unitsOf(later.hit)), one => one !== later && isAlike(one)) : []
+  /** The earlier faults that hold one of the same actors, or are of the same kind and hit one of the same units. */
+  beneath(later: InForce): InForce[] {
+    const placesOf = ({ hit, holds, fault }: InForce): string[] =>
+      holds ? hit.held.map(({ address }) => address) : unitsOf(hit).map(unit => `${fault.action} ${unit}`)
+    const places = new Set(placesOf(later))
+    return this.all.filter(one => one !== later && placesOf(one).some(place => places.has(place)))
   }
 
-  /** Takes those units out of the conditions. Returns the faults of which nothing is left: they are untouched, and to be ended. */
-  spare(units: ReadonlySet<string>, isMeant: (one: InForce) => boolean = () => true): InForce[] {
-    const stays = (unit: string): boolean => !units.has(unit)
+  /** Narrows each fault to what `restOf` leaves of it. Returns the faults of which nothing is left: they are unchanged, and must be ended. */
+  narrow(restOf: (one: InForce) => Hit): InForce[] {
     return this.all.filter(one => {
-      const { hit } = one
-      const before = unitsOf(hit)
-      if (!one.imposes || !isMeant(one) || before.every(stays)) return false
-      if (!before.some(stays)) return true
-      const [ways, machines] = [hit.ways.filter(stays), hit.machines.filter(stays)]
-      const selections = hit.selections.filter(selection => stays(keyOf(selection)))
-      one.hit = { ...hit, ways, machines, selections, pods: hit.pods.filter(pod => stays(keyOf(pod))) }
+      const rest = restOf(one)
+      if (rest !== one.hit && isEmpty(rest)) return true
+      one.hit = rest
       return false
     })
   }

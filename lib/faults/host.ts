@@ -1,12 +1,12 @@
 // Host: what a cluster does for the injector, on threads or in the simulator.
 
-import type { ShutdownGrace } from '../kubernetes/kubelet/index.js'
 import type { Conditions } from './conditions.js'
 import type { Answer, Steps } from './steps.js'
 import type { Topology, Wanted } from './targets/topology.js'
 
-/** What is done once. All else is a condition. */
+/** What is done once, when a fault begins. Everything that lasts is a condition. */
 export type Act =
+  /** Ends what runs in that part now. `stayDown` and `forMs` say for how long the conditions keep it down. */
   | {
       readonly act: 'kill'
       readonly target: string
@@ -24,12 +24,14 @@ export type Act =
   | { readonly act: 'corrupt'; readonly member: string }
   /** Lets go of what that rule of the API holds, or what all do. */
   | { readonly act: 'letGo'; readonly rule: string | undefined }
+  /** The conditions pause it. The act lets the host reject the target, start it first, and say what was paused. */
   | { readonly act: 'pause'; readonly target: string }
-  /** Without a target it means all that is paused or down, except what was terminated. */
-  | { readonly act: 'resume'; readonly target?: string }
-  /** The host counts `forMs` from when the machine is off, and then has the injector `review`. */
-  | { readonly act: 'shutdown'; readonly machine: string; readonly graces: readonly ShutdownGrace[]; readonly forMs?: number | undefined }
+  /** Kills the machine and removes its instance. */
   | { readonly act: 'terminate'; readonly machine: string; readonly forMs?: number | undefined }
+
+/** An act that needs a running target to have its full effect. */
+export const needsRunning = (act: Act): act is Extract<Act, { readonly act: 'kill' | 'pause' }> =>
+  act.act === 'pause' || (act.act === 'kill' && !act.stayDown && act.forMs === undefined)
 
 export interface FaultHost {
   /** Real time. */
@@ -39,12 +41,12 @@ export interface FaultHost {
   topology(wanted: Wanted): Answer<Topology>
   /** It is asked about all acts of a fault before the first is performed. */
   refusalOf(act: Act): Answer<string | undefined>
-  /** Answers what was done, in words. What is to stay down or paused is held under `id`, and taken from any fault that held it. */
-  perform(act: Act, id: string): Answer<string>
-  holds(id: string): boolean
-  release(id: string): Answer<void>
+  /** Starts a controller that nothing has needed yet, or waits for a restart, so that the act finds its target running. */
+  prepare(act: Act): Answer<void>
   /** Answers soon whatever is broken. What is down learns the conditions when it is back. */
   impose(conditions: Conditions): Answer<void>
+  /** It is called after the conditions of its fault were imposed. Answers what was done, in words. */
+  perform(act: Act): Answer<string>
   hits(): Answer<Hits>
 }
 

@@ -5,10 +5,21 @@ export { type Conditions, noConditions } from './conditions.js'
 export { electionMsMax, type FaultBase, FaultError, type FieldPath, NobodyLeads } from './fault.js'
 export { optionsOf, slotsOf } from './form.js'
 export { formatFault, sentenceOf } from './format-fault.js'
-export type { Act, FaultHost, Hits } from './host.js'
+export { type Act, type FaultHost, type Hits, needsRunning } from './host.js'
 export { type FaultEvent, type Injected, Injector } from './injector.js'
 export type { Aimed, FaultKind, Takes } from './kind.js'
+export { downMsOf } from './kinds/kill.js'
+export { KubeletConditions } from './kubelet-conditions.js'
 export { camelCase, defaultOf, type FaultOption, formatOption, readOption } from './options.js'
+export {
+  addEffect,
+  hasEffect,
+  noPauses,
+  type PartConditions,
+  type Placed,
+  pausesOf,
+  supervisorOrders
+} from './part-conditions.js'
 export { killPod } from './pod-kill.js'
 export { readFault } from './read-fault.js'
 export { type FaultList, type FaultRecord, hitsInWords } from './record.js'

@@ -1,15 +1,17 @@
-// Injector: takes a fault from its value to its end, the same on every host: read, aim, refuse, act, impose, time, end.
+// Injector: takes a fault from its value to its end, the same on every host: read, aim, refuse, impose, act, time, end.
 //
 // Guarantee: a fault that is refused has broken nothing. `heal` with `all` ends every fault, also one that is just beginning, and asks the
-// cluster nothing first.
+// cluster nothing first. It alone knows which faults are in force: after each change it gives the host their conditions.
 
 import { type Fault, kindNamed, kindOf } from './catalogue.js'
 import type { Conditions } from './conditions.js'
 import { FaultError } from './fault.js'
 import { FaultSet, type InForce } from './fault-set.js'
+import { withoutParts } from './hit.js'
 import type { Act, FaultHost, Hits } from './host.js'
-import { type Aimed, noHit } from './kind.js'
+import { type Aimed, type Hit, noHit } from './kind.js'
 import { aimedMending, type Mending, plainMending } from './mending.js'
+import { actorsIn, isTransient } from './part-conditions.js'
 import { readFault } from './read-fault.js'
 import { type FaultList, type FaultRecord, hitsInWords, recordOf } from './record.js'
 import { answerOf, answersOf, type Steps } from './steps.js'
@@ -30,13 +32,19 @@ export interface FaultEvent {
   readonly record: FaultRecord
 }
 
+/** What a fault will do, once it is known that it can. */
+interface Planned extends Pick<InForce, 'hit' | 'holds'> {
+  readonly acts: readonly Act[]
+  readonly lasts: boolean
+}
+
 export const inForceMax = 1_000
 const endedMax = 100
 
 export class Injector {
   readonly #host: FaultHost
   readonly #set = new FaultSet()
-  readonly #beginning = new Set<InForce>() // The host may hold nothing for them yet.
+  readonly #beginning = new Set<InForce>() // Their acts are not done yet.
   readonly #timers = new Map<InForce, () => void>()
   readonly #ended: FaultRecord[] = []
   readonly #listeners = new Set<(event: FaultEvent) => void>()
@@ -74,9 +82,9 @@ export class Injector {
     if (kindOf(fault).mends === true) return yield* this.#mend(fault, sinceMs)
     const before = this.#sameAs(fault)
     if (before !== undefined) return before
-    const { hit, acts, imposes } = yield* this.#aim(fault)
+    const { hit, holds, ...planned } = yield* this.#aim(fault)
     if (this.#set.all.length >= inForceMax) throw new FaultError(`${inForceMax} faults are in force: \`kabuki chaos heal --all\` ends them`)
-    return this.#sameAs(fault) ?? (yield* this.#begin({ id: fault.id ?? this.#nextId(fault), fault, hit, imposes, sinceMs }, acts))
+    return this.#sameAs(fault) ?? (yield* this.#begin({ id: fault.id ?? this.#nextId(fault), fault, hit, holds, sinceMs }, planned))
   }
 
   /** Refuses a fault as `inject` would, and does nothing. */
@@ -86,9 +94,20 @@ export class Injector {
     return { id: fault.id ?? '', fault, hit }
   }
 
-  /** Ends the faults for which the host holds nothing any more. */
-  review(): void {
-    for (const one of this.#set.all) if (!this.#beginning.has(one) && !this.#lasts(one)) this.#forget(one, {})
+  /** The host calls this when a node that is shutting down has ended its pods. The time of each `shutdown` counts from now. */
+  *turnOff(machine: string): Steps<void> {
+    const { parts } = yield* answerOf(this.#host.topology({ pods: false }))
+    const faults = this.#set.all.filter(({ fault, hit }) => fault.action === 'shutdown' && hit.machines.includes(machine))
+    if (faults.length === 0) return
+    for (const one of faults) {
+      const { hit, fault } = one
+      const [machines, held] = [hit.machines.filter(name => name !== machine), [...hit.held, ...actorsIn([machine], parts)]]
+      one.hit = { ...hit, machines, held, parts: [...hit.parts, { kind: 'machine', name: machine }] }
+      const restOf = (other: InForce): Hit => (other === one ? withoutParts(one.hit, new Set([machine])) : other.hit)
+      if (fault.forMs !== undefined) this.#host.after(fault.forMs, () => this.#end([], restOf))
+    }
+    yield* this.#impose()
+    yield* this.#perform([{ act: 'kill', target: machine, power: false, stayDown: true }])
   }
 
   // Beginning ------------------------------------------------------------------------------------------
@@ -106,7 +125,7 @@ export class Injector {
     for (;;) if (this.#set.get(`${action}-${++this.#count}`) === undefined) return `${action}-${this.#count}`
   }
 
-  *#aim(fault: Fault): Steps<Pick<InForce, 'hit' | 'imposes'> & { readonly acts: readonly Act[] }> {
+  *#aim(fault: Fault): Steps<Planned> {
     const kind = kindOf(fault)
     const topology = yield* answerOf(this.#host.topology(wantedFor(fault)))
     const aimed = { id: fault.id ?? '', fault, hit: aim(kind, { seed: this.#count, ...fault }, topology) }
@@ -114,7 +133,9 @@ export class Injector {
     if (refusal !== undefined) throw new FaultError(refusal)
     const acts = kind.acts?.(aimed) ?? []
     yield* this.#refuse(acts)
-    return { hit: aimed.hit, acts, imposes: kind.impose !== undefined && (kind.lasts?.(aimed) ?? true) }
+    const lasts = kind.lasts?.(aimed) ?? true
+    const names = lasts ? kind.holds?.(aimed) : undefined
+    return { hit: { ...aimed.hit, held: actorsIn(names ?? [], topology.parts) }, holds: names !== undefined, acts, lasts }
   }
 
   *#refuse(acts: readonly Act[]): Steps<void> {
@@ -122,36 +143,48 @@ export class Injector {
     if (refusal !== undefined) throw new FaultError(refusal, ['targets', 0])
   }
 
-  *#begin(one: InForce, acts: readonly Act[]): Steps<Injected> {
-    const { id, fault } = one
+  *#begin(one: InForce, { acts, lasts }: Pick<Planned, 'acts' | 'lasts'>): Steps<Injected> {
+    const { id, fault, hit } = one
     const kind = kindOf(fault)
-    this.#set.add(one)
+    if (lasts) this.#set.add(one)
     this.#beginning.add(one)
+    const isHealed = (): boolean => lasts && !this.#set.has(one)
     let said: readonly string[]
     try {
-      for (const taken of this.#set.takeOver(one)) this.#forget(taken, {})
-      if (one.imposes) yield* answerOf(this.#host.impose(this.#set.conditions))
-      said = yield* answersOf(acts.map(act => this.#host.perform(act, id)))
+      yield* answersOf(acts.map(act => this.#host.prepare(act)))
+      if (lasts) yield* this.#impose()
+      said = isHealed() ? [`${id} was ended before it began`] : yield* this.#perform(acts)
     } catch (error) {
       this.#set.delete(one)
-      yield* this.#undo([one])
+      yield* this.#impose()
       throw error
     } finally {
       this.#beginning.delete(one)
     }
     const endsAfterMs = kind.endsAfterMs === undefined ? fault.forMs : kind.endsAfterMs(fault)
-    if (!this.#set.has(one))
-      yield* this.#undo([one]) // It was healed meanwhile.
-    else if (!this.#lasts(one)) this.#set.delete(one)
-    else if (endsAfterMs !== undefined) this.#time(one, endsAfterMs)
-    const record = recordOf(one)
+    // Its acts may have cut a power that no condition keeps off any more.
+    if (isHealed()) yield* this.#impose()
+    else if (lasts && endsAfterMs !== undefined) this.#time(one, endsAfterMs)
+    const record = recordOf({ ...one, hit })
     this.#tell('began', record)
-    this.review()
-    return { done: kind.done?.(one, said) ?? linesOf(said), id, targets: record.targets }
+    // Whoever reads "it comes back in 3s" must learn that another fault may keep it down.
+    const others = lasts ? this.#set.beneath(one).map(other => other.id) : []
+    const stacked = others.length === 0 ? '' : `\nalso in force there: ${namesOf(others)}; an effect lasts until its last fault ends`
+    return { done: (kind.done?.({ id, fault, hit }, said) ?? linesOf(said)) + stacked, id, targets: record.targets }
   }
 
-  #lasts({ id, imposes }: InForce): boolean {
-    return imposes || this.#host.holds(id)
+  /** A paused container that is killed never comes back under its address, so its pause ends. */
+  *#perform(acts: readonly Act[]): Steps<readonly string[]> {
+    const said = yield* answersOf(acts.map(act => this.#host.perform(act)))
+    const killed = new Set(acts.flatMap(act => (act.act === 'kill' ? [act.target] : act.act === 'terminate' ? [act.machine] : [])))
+    const hasContainer = ({ hit }: InForce): boolean => hit.held.some(isTransient)
+    if (killed.size > 0 && this.#set.all.some(hasContainer))
+      yield* this.#end([], one => (hasContainer(one) ? withoutParts(one.hit, killed, isTransient) : one.hit))
+    return said
+  }
+
+  *#impose(): Steps<void> {
+    yield* answerOf(this.#host.impose(this.#set.conditions))
   }
 
   #time(one: InForce, delayMs: number): void {
@@ -163,17 +196,17 @@ export class Injector {
   // Ending ---------------------------------------------------------------------------------------------
 
   *#mend(fault: Fault, sinceMs: number): Steps<Injected> {
-    const { ends, spares, acts, hit, done } = yield* this.#mendingOf(fault)
+    const { ends, restOf, acts, hit, done } = yield* this.#mendingOf(fault)
     yield* this.#refuse(acts)
     const id = fault.id ?? `${fault.action}-${this.#count}`
-    const ended = yield* this.#end([...new Set([...ends, ...this.#set.spare(new Set(spares))])], spares.length > 0)
-    const said = yield* answersOf(acts.map(act => this.#host.perform(act, id)))
+    const ended = yield* this.#end(ends, restOf)
+    const said = yield* this.#perform(acts)
     const named = ended.find(one => one.id === fault.targets[0])
-    const record = { ...recordOf({ id, fault, hit, imposes: false, sinceMs }), ...(named && { sentence: `You end \`${named.text}\`` }) }
+    const record = { ...recordOf({ id, fault, hit, holds: false, sinceMs }), ...(named && { sentence: `You end \`${named.text}\`` }) }
     this.#tell('began', record)
-    this.review()
-    // `done` speaks of links itself.
-    const told = ended.filter(one => done === undefined || fault.all === true || kindOf(one.fault).takes !== 'link')
+    // `done` already names the links that were healed and the parts that were resumed.
+    const isInDone = (one: FaultRecord): boolean => fault.action === 'resume' || kindOf(one.fault).takes === 'link'
+    const told = ended.filter(one => done === undefined || fault.all === true || !isInDone(one))
     const lines = told.map(one => `ended ${one.id}: ${one.text}${firedOf(one)}`)
     // Who says `heal` of what is paused, or `resume` of what is cut, must not think that all is well.
     const left = this.#set.all.filter(one => fault.targets.every((text, at) => one.fault.targets[at] === text)).map(one => one.id)
@@ -197,23 +230,17 @@ export class Injector {
       if (over === undefined && Number(number) > this.#count)
         throw new FaultError(`there is no fault ${id}: \`kabuki chaos list\` shows them`)
       const done = `${id} ${over === undefined ? 'is not in force' : 'has ended already'}${firedOf(over)}`
-      return { ends: [], spares: [], acts: [], hit: noHit, done }
+      return { ends: [], acts: [], hit: noHit, done }
     }
   }
 
-  *#end(faults: readonly InForce[], isChanged = false): Steps<FaultRecord[]> {
+  /** Ends those faults, and narrows the others. */
+  *#end(whole: readonly InForce[], restOf?: Mending['restOf']): Steps<FaultRecord[]> {
+    const faults = [...new Set([...whole, ...(restOf === undefined ? [] : this.#set.narrow(restOf))])]
     const hits = yield* this.#hitsOf(faults)
-    const ending = faults.filter(one => this.#set.has(one))
-    const records = ending.map(one => this.#forget(one, hits))
-    yield* this.#undo(ending, isChanged)
+    const records = faults.filter(one => this.#set.has(one)).map(one => this.#forget(one, hits))
+    yield* this.#impose()
     return records
-  }
-
-  /** Side by side: what is paused has to go on before it can hear of the conditions. */
-  *#undo(faults: readonly InForce[], isChanged = false): Steps<void> {
-    const releases = faults.map(({ id }) => this.#host.release(id))
-    const isToImpose = isChanged || faults.some(({ imposes }) => imposes)
-    yield* answersOf([...releases, ...(isToImpose ? [this.#host.impose(this.#set.conditions)] : [])])
   }
 
   #forget(one: InForce, hits: Hits): FaultRecord {

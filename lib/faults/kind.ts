@@ -4,6 +4,7 @@ import type { Conditions } from './conditions.js'
 import type { FaultBase } from './fault.js'
 import type { Act } from './host.js'
 import type { FaultOption } from './options.js'
+import type { Placed } from './part-conditions.js'
 import type { PodInfo, Topology } from './targets/topology.js'
 
 /** What the targets of a fault are, and so which lists of its `Hit` are filled. */
@@ -38,15 +39,15 @@ export interface FaultKind<Name extends string = string, Options = object> {
   check?(fault: FaultBase & Options): void
   /** Why it cannot have its effect in this cluster. */
   refusal?(aimed: Aimed<Options>, topology: Topology): string | undefined
-  /** Adds its share to the conditions. The faults in force are asked in turn, the oldest first. */
+  /** Adds its effect to those of the earlier faults. The faults in force are asked in turn, the oldest first. */
   impose?(conditions: Conditions, aimed: Aimed<Options>): void
-  /** Whether its conditions are in force; default: if it has any. A fault is also in force while the host holds something for it. */
+  /** False: it is over as soon as its acts are done. Default: true. */
   lasts?(aimed: Aimed<Options>): boolean
+  /** It keeps parts down or paused. Returns the names of those that it holds from the start, which become `hit.held`. */
+  holds?(aimed: Aimed<Options>): readonly string[] | undefined
   /** After how long it is ended; default: `forMs`. */
   endsAfterMs?(fault: FaultBase & Options): number | undefined
   acts?(aimed: Aimed<Options>): readonly Act[]
-  /** A later fault of the same name and aspect takes what it hits from the earlier ones. */
-  aspect?(fault: FaultBase & Options, id: string): string
   /** What was done, for the command. `said` has the host's answers to the acts, which are the default. */
   done?(aimed: Aimed<Options>, said: readonly string[]): string
   /** For the page: `You cut worker-1 off from all others`. */
@@ -74,6 +75,8 @@ export interface Aimed<Options = object> {
 export interface Hit {
   readonly parts: readonly NamedPart[]
   readonly machines: readonly string[]
+  /** The actors that it keeps down or paused. */
+  readonly held: readonly Placed[]
   /** `from>to` */
   readonly ways: readonly string[]
   /** The machines at the two ends of a link. The second list is empty for all others. */
@@ -94,4 +97,4 @@ export interface PodSelection {
   readonly selector?: string
 }
 
-export const noHit: Hit = { parts: [], machines: [], ways: [], sides: [[], []], pods: [], selections: [] }
+export const noHit: Hit = { parts: [], machines: [], held: [], ways: [], sides: [[], []], pods: [], selections: [] }

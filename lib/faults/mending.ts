@@ -3,37 +3,39 @@
 import { machineOf } from '../runtime/actor/index.js'
 import { type Fault, kindOf } from './catalogue.js'
 import { FaultError } from './fault.js'
-import { type InForce, unitsOf } from './fault-set.js'
+import type { InForce } from './fault-set.js'
+import { unitsOf, withoutParts, withoutUnits } from './hit.js'
 import type { Act } from './host.js'
 import { type Hit, noHit } from './kind.js'
+import { ownerOf } from './part-conditions.js'
 import { aim } from './targets/aim.js'
 import { isOwnName } from './targets/parts.js'
 import { isMeant, keyOf, selectionOf } from './targets/pods.js'
 import { type PodTerm, parseTarget } from './targets/syntax.js'
 import type { Topology } from './targets/topology.js'
-import { namesOf, sidesOf } from './words.js'
+import { linesOf, namesOf, sidesOf } from './words.js'
 
 export interface Mending {
   /** The faults that end whole. */
   readonly ends: readonly InForce[]
-  /** The ways and machines that are taken out of all conditions. */
-  readonly spares: readonly string[]
+  /** What is left of each other fault. */
+  readonly restOf?: (one: InForce) => Hit
   readonly acts: readonly Act[]
   readonly hit: Hit
   /** What was done, if neither the acts nor the faults that end tell it. */
   readonly done?: string
 }
 
-const nothing: Mending = { ends: [], spares: [], acts: [], hit: noHit }
-const resumeAll: Act = { act: 'resume' }
+const nothing: Mending = { ends: [], acts: [], hit: noHit }
 
 /** What needs no look at the cluster, and so works whatever is broken. Undefined: the targets have to be resolved. */
 export function plainMending({ action, targets, all }: Fault, inForce: readonly InForce[]): Mending | undefined {
   const [first, second] = targets
   if (action === 'release') return releasing(first, inForce)
-  if (all === true) return { ...nothing, ends: inForce, acts: [resumeAll], done: 'healed everything' }
-  if (first === undefined && action === 'resume') return { ...nothing, acts: [resumeAll] }
-  if (first === undefined) return { ...nothing, ends: inForce.filter(({ imposes }) => imposes), done: 'healed all links' }
+  if (all === true) return { ...nothing, ends: inForce, done: 'healed everything' }
+  if (first === undefined && action === 'resume')
+    return { ...nothing, ends: inForce.filter(one => one.holds && !isTermination(one)), done: 'resumed everything' }
+  if (first === undefined) return { ...nothing, ends: inForce.filter(({ holds }) => !holds), done: 'healed all links' }
   const named = inForce.find(({ id }) => id === first && second === undefined)
   if (named !== undefined) return ending([named])
   const target = parseTarget(first)
@@ -45,13 +47,10 @@ export function aimedMending(fault: Fault, inForce: readonly InForce[], topology
   const { action, targets } = fault
   // `store:leader` is the one that led when it was broken by that name.
   const isSaidSo = (one: InForce): boolean =>
-    one.imposes === (action === 'heal') && targets.every((text, at) => one.fault.targets[at] === text)
+    one.holds === (action === 'resume') && targets.every((text, at) => one.fault.targets[at] === text)
   const saidSo = targets.some(text => /^(leader|follower)$|:/.test(text) && !isOwnName(text, topology)) ? inForce.filter(isSaidSo) : []
   if (saidSo.length > 0) return ending(saidSo)
-  if (action === 'resume') {
-    const hit = aim(kindOf(fault), fault, topology)
-    return { ...nothing, hit, acts: hit.parts.map(({ name }) => ({ act: 'resume', target: name })) }
-  }
+  if (action === 'resume') return resuming(aim(kindOf(fault), fault, topology), inForce, topology)
   const [ones = [], others = []] = targets.map(
     text => aim({ takes: 'machine', mends: true, reachesForeign: true }, { action, targets: [text] }, topology).machines
   )
@@ -66,9 +65,37 @@ export function aimedMending(fault: Fault, inForce: readonly InForce[], topology
     ...nothing,
     hit,
     ends: rulesOf(inForce).filter(rule => others.length === 0 && rule.hit.parts.some(({ name }) => inOnes.has(machineOf(name)))),
-    spares: inForce.flatMap(one => unitsOf(one.hit)).filter(isHealed),
+    restOf: healing(inForce.flatMap(one => unitsOf(one.hit)).filter(isHealed)),
     done: `healed ${sidesOf(hit).join(' and ')}`
   }
+}
+
+function resuming(hit: Hit, inForce: readonly InForce[], { machines, parts }: Topology): Mending {
+  const names = new Set(hit.parts.map(({ name }) => name))
+  const wholeMachines = new Set(hit.parts.flatMap(({ kind, name }) => (kind === 'machine' ? [name] : [])))
+  const gone = new Set(machines.flatMap(({ name, isGone }) => (isGone === true ? [name] : [])))
+  const held = new Set(inForce.flatMap(one => one.hit.held.map(({ address }) => address)))
+  for (const part of parts.filter(({ address }) => names.has(address))) {
+    const [machine, owner = ''] = [machineOf(part.address), ownerOf(part)]
+    if (gone.has(machine))
+      throw new FaultError(`${machine} was terminated: \`kabuki chaos resume ${machine}\` starts a new instance`, ['targets', 0])
+    if (held.has(owner) && !held.has(part.address) && !names.has(owner))
+      throw new FaultError(`${part.address} is down or paused with ${owner}: use \`kabuki chaos resume ${owner}\``, ['targets', 0])
+  }
+  return {
+    ...nothing,
+    hit,
+    restOf: one => (one.holds ? withoutParts(one.hit, isTermination(one) ? wholeMachines : names) : one.hit),
+    done: linesOf(hit.parts.map(({ kind, name }) => `resumed ${kind} ${name}`))
+  }
+}
+
+/** Only the name of its machine resumes it. */
+const isTermination = ({ fault }: InForce): boolean => fault.action === 'terminate'
+
+function healing(units: readonly string[]): (one: InForce) => Hit {
+  const healed = new Set(units)
+  return ({ hit, holds }) => (holds ? hit : withoutUnits(hit, healed))
 }
 
 const ending = (ends: readonly InForce[]): Mending => ({ ...nothing, ends, hit: ends[0]?.hit ?? noHit })
@@ -90,8 +117,8 @@ function podsMending(text: string, terms: readonly PodTerm[], inForce: readonly 
     const others = inForce.length === 0 ? '' : `: in force are ${namesOf(inForce.map(({ id }) => id))}`
     throw new FaultError(`no fault is in force on ${text}${others}`, ['targets', 0])
   }
-  const ends = found.filter(({ hit, imposes }) => !imposes || hit.selections.some(({ selector }) => selector !== undefined))
+  const ends = found.filter(({ hit }) => hit.selections.some(({ selector }) => selector !== undefined))
   const pods = [...new Map(found.flatMap(podsOf).map(pod => [keyOf(pod), pod])).values()]
   const hit = { ...noHit, pods, selections: terms.map(selectionOf) }
-  return { ...nothing, ends, hit, spares: [...keys, ...pods.map(keyOf)], done: `healed ${text}` }
+  return { ...nothing, ends, hit, restOf: healing([...keys, ...pods.map(keyOf)]), done: `healed ${text}` }
 }

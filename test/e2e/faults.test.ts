@@ -128,7 +128,6 @@ t.test('a controller stays down, and what has no power is silent', { timeout }, 
   const refusals: [Fault, string[], RegExp][] = [
     [{ action: 'kill' }, [container], /is in the paused thread worker-1\/containers/],
     [{ action: 'kill' }, ['worker-1/kube-proxy'], /is down already/],
-    [{ action: 'pause' }, ['worker-1/kube-proxy'], /is down already/],
     [{ action: 'kill', power: true }, [controller], /has no power of its own/],
     [{ action: 'kill' }, ['root/cluster'], /keeps the others alive/],
     [{ action: 'pause' }, ['root/main'], /breaks and mends the others/],
@@ -143,6 +142,23 @@ t.test('a controller stays down, and what has no power is silent', { timeout }, 
   for (const [fault, targets, says] of refusals) await t.rejects(cluster.break({ ...fault, targets }), says)
   await cluster.chaos.resume('worker-1')
   await t.rejects(cluster.chaos.kill(container, { forMs: 1 }), /cannot be kept down/)
+})
+
+t.test('a kill ends no pause, and a short kill no power loss', { timeout }, async t => {
+  const cluster = await start(t, { nodes: 2, stores: 1 })
+  await strike(t, cluster, 'worker-2', runsOn('worker-2'), { action: 'pause' }, async () => {
+    t.match(await cluster.chaos.kill('root/nodes-1-2'), /killed thread worker-1\/kubelet.*killed thread worker-2\/kube-proxy/s)
+    await cluster.chaos.kill('worker-1')
+    await runsOn('worker-1')(cluster, next())
+  })
+  await strike(t, cluster, controller, rollsOut, { action: 'pause' }, () => cluster.chaos.kill(controller))
+
+  await cluster.chaos.kill('control-0/apiserver', { power: true, stayDown: true })
+  await cluster.chaos.kill('control-0/apiserver', { forMs: 1 })
+  const asked = cluster.client.request('GET', '/readyz').catch(() => 'reset')
+  t.equal(await Promise.race([asked, sleep(downMs / 2, 'silence')]), 'silence', 'no connection is closed or refused')
+  const { stdout } = await runNode([command, 'down', '--data-dir', cluster.dataDir])
+  t.match(stdout, /^stopped\ndiscarded 1 fault.*\n {2}kill-\d+: kill control-0\/apiserver --stay-down --power\n$/)
 })
 
 t.test('machines, threads and controllers; nodes that share a thread', { skip, timeout }, async t => {
@@ -255,5 +271,8 @@ t.test('by role, zone and seed; `heal --all` and `down` whatever is in force', {
   // As upstream, worker-1 refuses pods for five minutes after its disk was short.
   for (const work of [writes, rollsOut, schedules, ...[2, 3, 4].map(at => runsOn(`worker-${at}`))]) await work(cluster, next())
   await breakAll()
-  t.hasStrict(await runNode([command, 'down', '--data-dir', cluster.dataDir]), { code: 0, stdout: 'stopped\n' })
+  t.match(
+    (await runNode([command, 'down', '--data-dir', cluster.dataDir])).stdout,
+    /^stopped\ndiscarded 7 faults.*\n {2}exhaust-\d+: exhaust worker-1 disk\n/
+  )
 })

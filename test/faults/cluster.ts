@@ -66,7 +66,6 @@ export function atOnce<T>(steps: Steps<T>): T {
 export class NotingHost implements FaultHost {
   readonly injector = new Injector(this)
   readonly performed: Act[] = []
-  readonly held = new Map<string, string>() // The id of its fault, by target.
   conditions: Conditions = noConditions()
   seen = topology
   #nowMs = 0
@@ -104,22 +103,14 @@ export class NotingHost implements FaultHost {
   }
 
   refusalOf(act: Act): string | undefined {
-    return act.act === 'pause' && act.target === 'worker-4/kubelet' ? `${act.target} is down already` : undefined
+    return act.act === 'pause' && act.target === 'root/fabric' ? `${act.target} cannot be paused` : undefined
   }
 
-  perform(act: Act, id: string): string {
+  prepare(): void {}
+
+  perform(act: Act): string {
     this.performed.push(act)
-    if (act.act === 'pause' || (act.act === 'kill' && (act.stayDown || act.forMs !== undefined))) this.held.set(act.target, id)
-    if (act.act === 'resume') for (const target of this.held.keys()) if (target.startsWith(act.target ?? '')) this.held.delete(target)
     return act.act
-  }
-
-  holds(id: string): boolean {
-    return [...this.held.values()].includes(id)
-  }
-
-  release(id: string): void {
-    for (const [target, its] of this.held) if (its === id) this.held.delete(target)
   }
 
   impose(conditions: Conditions): void {

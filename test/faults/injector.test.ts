@@ -6,7 +6,7 @@ import { atOnce, NotingHost, topology } from './cluster.js'
 
 const cutsOf = ({ conditions: { links } }: NotingHost): string[] => Object.keys(links).filter(way => links[way].cut === true)
 
-t.test('a fault ends on time, and the later of two says when', async t => {
+t.test('a fault ends on time, and another on the same link stays', async t => {
   const host = new NotingHost()
   const cut = { action: 'cut', targets: ['leader', 'worker-1'] }
   t.strictSame(host.inject({ ...cut, for: '1s' }), {
@@ -15,13 +15,89 @@ t.test('a fault ends on time, and the later of two says when', async t => {
     targets: ['control-1', 'worker-1']
   })
   host.inject({ action: 'slow', targets: ['leader', 'worker-1'] })
-  host.inject({ ...cut, oneWay: true, for: '3s' })
+  t.match(host.inject({ ...cut, oneWay: true, for: '3s' }).done, /\nalso in force there: cut-1;/)
   host.pass(1_000)
   t.strictSame(cutsOf(host), ['control-1>worker-1'])
   host.pass(2_000)
   t.strictSame(cutsOf(host), [])
   t.hasStrict(host.conditions.links, { 'control-1>worker-1': { delayMs: 50 } }, 'a fault of another kind stays')
   t.hasStrict(atOnce(host.injector.list()), { faults: [{ id: 'slow-2' }], ended: [{ id: 'cut-1', endedMs: 1_000 }, { id: 'cut-3' }] })
+})
+
+t.test('how two faults on one target combine, and what is left when one of them ends', async t => {
+  const way = 'control-0>worker-1'
+  const link = { targets: ['control-0', 'worker-1'], oneWay: true }
+  const machine = { targets: ['control-0'] }
+  const table: [object, object, object, object][] = [
+    [
+      { ...link, action: 'slow', by: '100ms', jitter: '5ms' },
+      { by: '30ms' },
+      { links: { [way]: { delayMs: 130, jitterMs: 10 } } },
+      { links: { [way]: { delayMs: 100, jitterMs: 5 } } }
+    ],
+    [{ ...link, action: 'lose', share: 0.5 }, { share: 0.2 }, { links: { [way]: { loss: 0.6 } } }, { links: { [way]: { loss: 0.5 } } }],
+    [
+      { ...machine, action: 'skew', by: '1m' },
+      { by: '-3m' },
+      { clocks: { 'control-0': { skewMs: -120_000 } } },
+      { clocks: { 'control-0': { skewMs: 60_000 } } }
+    ],
+    [
+      { ...machine, action: 'drift', rate: 2 },
+      { rate: 3 },
+      { clocks: { 'control-0': { rate: 6 } } },
+      { clocks: { 'control-0': { rate: 2 } } }
+    ],
+    [{ ...machine, action: 'drift', rate: 5 }, {}, { clocks: { 'control-0': { rate: 10 } } }, { clocks: { 'control-0': { rate: 5 } } }],
+    [
+      { ...machine, action: 'slow-disk', by: '6s' },
+      {},
+      { disks: { 'control-0': { delayMs: 10_000 } } },
+      { disks: { 'control-0': { delayMs: 6_000 } } }
+    ],
+    [
+      { ...machine, action: 'fail-disk', share: 0.5 },
+      {},
+      { disks: { 'control-0': { failShare: 0.75 } } },
+      { disks: { 'control-0': { failShare: 0.5 } } }
+    ],
+    [
+      { action: 'exhaust', targets: ['worker-1', 'disk'] },
+      {},
+      { exhausted: { 'worker-1': ['disk'] } },
+      { exhausted: { 'worker-1': ['disk'] } }
+    ]
+  ]
+  for (const [long, change, both, left] of table) {
+    const host = new NotingHost()
+    host.inject(long)
+    host.inject({ ...long, ...change, for: '1s' })
+    t.strictSame(host.conditions, { ...noConditions(), ...both }, JSON.stringify(long))
+    host.pass(1_000)
+    t.strictSame(host.conditions, { ...noConditions(), ...left })
+  }
+})
+
+t.test('each node of a shutdown stays off for its own time', async t => {
+  const host = new NotingHost()
+  const stateOf = () => [Object.keys(host.conditions.shuttingDown), Object.keys(host.conditions.parts), host.ids]
+  host.inject({ action: 'shutdown', targets: ['worker-1,worker-2'], for: '2s' })
+  atOnce(host.injector.turnOff('worker-1'))
+  t.strictSame(stateOf(), [['worker-2'], ['worker-1/kubelet'], ['shutdown-1']])
+  host.pass(1_000)
+  atOnce(host.injector.turnOff('worker-2'))
+  host.pass(1_000)
+  t.strictSame(stateOf(), [[], ['worker-2/kubelet'], ['shutdown-1']])
+  host.pass(1_000)
+  t.strictSame(stateOf(), [[], [], []])
+})
+
+t.test('a fault lists only what it still holds', async t => {
+  const host = new NotingHost()
+  host.inject({ action: 'pause', targets: ['control-0'] })
+  t.throws(() => host.inject({ action: 'resume', targets: ['control-0/job-controller'] }), /resume control-0\/controller-manager/)
+  host.inject({ action: 'resume', targets: ['control-0/store,control-0/scheduler'] })
+  t.strictSame(host.injector.inForce[0].targets, ['control-0/apiserver', 'control-0/controller-manager'])
 })
 
 t.test('what each way of healing ends', async t => {
@@ -46,10 +122,6 @@ t.test('what each way of healing ends', async t => {
     host.inject(mending)
     t.strictSame(host.ids, left, JSON.stringify(mending))
     t.strictSame(host.conditions, host.injector.conditions, 'the host was told')
-    t.strictSame(
-      [...host.held.values()],
-      left.filter(id => /^(pause|kill)/.test(id))
-    )
   }
 })
 
@@ -72,7 +144,7 @@ t.test('the wrong way of healing says what is left', async t => {
 
 t.test('a fault that is refused for one of its targets breaks none', async t => {
   const host = new NotingHost()
-  t.throws(() => host.inject({ action: 'pause', targets: ['worker-1/kubelet,worker-4/kubelet'] }), /is down already/)
+  t.throws(() => host.inject({ action: 'pause', targets: ['worker-1/kubelet,root/fabric'] }), /cannot be paused/)
   t.strictSame([host.performed, host.ids], [[], []])
 })
 
@@ -82,9 +154,8 @@ t.test('a fault that is healed while it begins does not stay', async t => {
   let step = steps.next()
   while (host.performed.length === 0) step = steps.next(step.value as unknown[])
   host.inject({ action: 'heal', all: true })
-  host.held.set('worker-1', 'pause-1') // The host was slow to do it.
   while (step.done !== true) step = steps.next(step.value)
-  t.strictSame([host.held.size, host.ids], [0, []])
+  t.strictSame([host.conditions, host.ids], [noConditions(), []])
 })
 
 t.test('an id of one’s own makes it safe to ask twice', async t => {
@@ -98,7 +169,6 @@ t.test('an id of one’s own makes it safe to ask twice', async t => {
 
 t.test('at the limit only healing works', async t => {
   const host = new NotingHost()
-  host.holds = () => true
   for (let at = 0; at < 1_000; at++) host.inject({ action: 'pause', targets: ['worker-1'] })
   t.throws(() => host.inject({ action: 'pause', targets: ['worker-1'] }), /1000 faults are in force/)
   host.inject({ action: 'heal', all: true })

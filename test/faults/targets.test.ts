@@ -7,8 +7,15 @@ import { namesHit } from '../../lib/faults/words.js'
 import { matchesGlob } from '../../lib/runtime/std/index.js'
 import { topology } from './cluster.js'
 
-const hitOf = (takes: Takes, targets: string[], more = {}, seen = topology) => aim({ takes }, { action: 'any', targets, ...more }, seen)
+/** As a plain `kill`, it lasts only if it is given a time. */
+const hitOf = (takes: Takes, targets: string[], more = {}, seen = topology) =>
+  aim({ takes, lasts: () => false }, { action: 'any', targets, ...more }, seen)
 const named = (takes: Takes, target: string, more = {}): string => namesHit(hitOf(takes, [target], more)).join(' ')
+
+t.test('a fault that lasts also holds what is down now, unless it picks', async t => {
+  t.match(named('part', 'worker-*/kubelet', { forMs: 1 }), /worker-4/)
+  t.notMatch(named('part', 'worker-*/kubelet', { forMs: 1, pick: '100%' }), /worker-4/)
+})
 
 t.test('what a target stands for', async t => {
   const table: [Takes, string, string][] = [
@@ -22,6 +29,8 @@ t.test('what a target stands for', async t => {
     ['part', 'kube-scheduler:follower', 'control-0/scheduler'],
     ['part', 'deployment-controller', 'control-0/deployment-controller'],
     ['part', 'worker-*/kubelet', 'worker-1/kubelet worker-2/kubelet worker-3/kubelet'],
+    ['part', 'root/nodes-1-2', 'worker-1/kubelet worker-2/kubelet'],
+    ['part', 'root/nodes-1-4', 'worker-1/kubelet worker-2/kubelet worker-3/kubelet'],
     ['part', 'control-0/*', 'control-0/store control-0/apiserver control-0/scheduler control-0/controller-manager'],
     ['part', 'zone/a', 'worker-1 worker-3'],
     ['part', 'worker-1/kubelet,zone/a,leader', 'worker-1 worker-3 control-1/store'],

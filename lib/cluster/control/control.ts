@@ -87,7 +87,7 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       return whenReady(cluster)
     case 'down':
       setImmediate(() => void cluster.stop())
-      return { pid: clusterPid() }
+      return { pid: clusterPid(), faults: cluster.faultsIfAny?.injector.inForce ?? [] }
     default:
       return answerAboutMachines(cluster, method, params)
   }

@@ -65,7 +65,7 @@ function machineStatuses({ plan }: Cluster, threads: readonly ThreadStatus[], ac
   }
   for (const { address, thread, state } of actors) {
     const machine = own.get(machineOf(address))
-    if (machine === undefined || machineOf(thread) === machineOf(address) || !['running', 'paused'].includes(state)) continue
+    if (machine === undefined || !['running', 'paused'].includes(state)) continue
     machine.threads.add(thread)
     if (state === 'running') machine.isUp = true
   }
@@ -94,15 +94,20 @@ function actorsOf({ runtime, plan, faultsIfAny }: Cluster, threads: readonly Thr
       })
     }
   }
-  const miss = ({ address, actor, thread }: Pick<ActorLine, 'address' | 'actor' | 'thread'>, state: 'held' | 'down', facts = {}): void => {
+  const miss = (
+    { address, actor, thread }: Pick<ActorLine, 'address' | 'actor' | 'thread'>,
+    state: 'held' | 'paused' | 'down',
+    facts = {}
+  ): void => {
     const none = { restarts: runtime.where.restartsOf(address), mailbox: 0, turns: 0, busyMs: 0 }
     const role = runtime.facts.lastRoleOf(address) === 'learner' ? { role: 'learner' } : {}
     if (!lines.has(address)) lines.set(address, { address, actor, thread, state, ...none, ...role, ...facts })
   }
-  const held = new Map(faultsIfAny?.host.chaos.held.map(part => [part.address, part]))
+  const parts = faultsIfAny?.host.parts
+  const stateOf = (address: string) => (parts?.isHeld(address) ? 'held' : parts?.stateOf(address) === 'paused' ? 'paused' : 'down')
   for (const child of plan.machines.flatMap(machine => machine.children))
-    miss(child, held.has(child.address) ? 'held' : 'down', child.onDemand && { onDemand: true })
-  for (const part of held.values()) miss(part, 'held')
+    miss(child, stateOf(child.address), child.onDemand && { onDemand: true })
+  for (const part of parts?.targets.parts() ?? []) if (stateOf(part.address) !== 'down') miss(part, stateOf(part.address))
   return [...lines.values()].sort((a, b) => (a.address < b.address ? -1 : 1))
 }
 

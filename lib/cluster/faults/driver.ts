@@ -38,7 +38,7 @@ export class FaultDriver {
   constructor(cluster: Cluster) {
     this.#hasRealPods = cluster.runtime.kernel !== undefined
     this.#membership = cluster.membership
-    this.host = new ClusterHost(cluster, () => this.injector.review())
+    this.host = new ClusterHost(cluster, machine => this.injector.turnOff(machine))
     this.injector = new Injector(this.host)
     this.injector.listen(({ type, record }) => {
       if (type === 'began') cluster.actions.add(cluster, record, kindOf(record.fault).mends !== true)

@@ -1,30 +1,45 @@
 // ClusterHost: adds the faults of Kubernetes to those that hit any actors on threads. Each act and each condition is a line that leads to its mechanism.
 
-import type { Act, Hits, Topology, Wanted } from '../../faults/index.js'
-import { type Cast, type Imposers, ThreadsHost } from '../../faults/threads/index.js'
-import { machineOf } from '../../runtime/actor/index.js'
-import { unreachable } from '../../runtime/std/index.js'
+import {
+  type Act,
+  type Conditions,
+  type Hits,
+  KubeletConditions,
+  needsRunning,
+  type Steps,
+  type Topology,
+  type Wanted
+} from '../../faults/index.js'
+import { type Cast, type Imposers, runSteps, ThreadsHost } from '../../faults/threads/index.js'
+import type { MachinePlan } from '../../plan/index.js'
+import { formatDuration, unreachable } from '../../runtime/std/index.js'
 import type { Cluster } from '../cluster.js'
+import { wipeDisk } from '../data-dir.js'
 import { ApiRules } from './api-rules.js'
 import { corrupt, imposeDisks } from './disk-faults.js'
 import { setLinks } from './links.js'
-import { NodeFaults } from './node-faults.js'
 import { imposePods, killContainers } from './pod-faults.js'
 import { Survey } from './survey.js'
 
 export class ClusterHost extends ThreadsHost {
-  readonly nodes: NodeFaults
   readonly #cluster: Cluster
   readonly #survey: Survey
   readonly #rules: ApiRules
+  readonly #kubelets: KubeletConditions
 
-  /** `released` is called when the host has let go of something by itself. */
-  constructor(cluster: Cluster, released: () => void) {
-    super(castOf(cluster, released))
+  /** `turnOff` is called when a node that is shutting down has ended its pods. */
+  constructor(cluster: Cluster, turnOff: (machine: string) => Steps<void>) {
+    super(castOf(cluster))
+    const { runtime } = cluster
     this.#cluster = cluster
     this.#rules = new ApiRules(cluster)
-    this.nodes = new NodeFaults(cluster, this.chaos)
-    this.#survey = new Survey(cluster, this.chaos, machine => this.nodes.isGone(machine))
+    this.#survey = new Survey(cluster, this.parts, machine => this.isGone(machine))
+    this.#kubelets = new KubeletConditions({
+      after: (delayMs, steps) => this.after(delayMs, steps),
+      perform: work => runtime.perform(work),
+      clusterMs: () => runtime.clock.nowMs(),
+      turnOff
+    })
   }
 
   override topology(wanted: Wanted): Promise<Topology> {
@@ -37,43 +52,37 @@ export class ClusterHost extends ThreadsHost {
   }
 
   protected override async refuse(act: Act): Promise<void> {
-    const refusal = this.#nodeRefusal(act)
-    if (refusal !== undefined) throw new Error(refusal)
+    if (act.act === 'terminate' && this.#planOf(act.machine)?.zone === undefined)
+      throw new Error(`no cloud runs ${act.machine}: start the cluster with --zones`)
     // A controller that has not started is started to be hit, so it need not run yet.
     if (act.act === 'kill' || act.act === 'pause') await super.refuse(act, this.#survey.canWake(act.target))
   }
 
-  override async perform(act: Act, id: string): Promise<string> {
-    const { chaos, nodes } = this
+  override async prepare(act: Act): Promise<void> {
+    if (needsRunning(act)) await this.#survey.wake(act.target)
+    await super.prepare(act)
+  }
+
+  override async impose(conditions: Conditions): Promise<void> {
+    await Promise.all([super.impose(conditions), ...this.#kubelets.impose(conditions).map(runSteps)])
+  }
+
+  override async perform(act: Act): Promise<string> {
     switch (act.act) {
       case 'kill':
       case 'pause':
-        if (act.act === 'pause' || (!act.stayDown && act.forMs === undefined)) await this.#survey.wake(act.target)
-        return super.perform(act, id)
+        return super.perform(act)
       case 'killPod':
         return killContainers(this.#cluster.runtime, act)
       case 'corrupt':
         return corrupt(this.#cluster.runtime, act.member)
       case 'letGo':
         return this.#rules.letGo(act.rule)
-      case 'resume':
-        if (act.target === undefined) return (await Promise.all([nodes.resumeAll(), chaos.resumeAll(machine => nodes.isGone(machine))]))[1]
-        return (await Promise.all([nodes.resume(act.target), chaos.resume(act.target)]))[1]
-      case 'shutdown':
-        return nodes.shutDown(act.machine, act, id)
       case 'terminate':
-        return nodes.terminate(act.machine, act.forMs, id)
+        return this.#terminate(act.machine, act.forMs)
       default:
         return unreachable(act)
     }
-  }
-
-  override holds(id: string): boolean {
-    return super.holds(id) || this.nodes.holds(id)
-  }
-
-  override async release(id: string): Promise<void> {
-    await Promise.all([this.nodes.release(id), super.release(id)])
   }
 
   protected override imposers(): Imposers {
@@ -84,7 +93,7 @@ export class ClusterHost extends ThreadsHost {
       links: links => setLinks(cluster, links, this.#survey.foreign.hitBy(Object.keys(links))),
       disks: disks => imposeDisks(cluster.runtime, disks),
       pods: pods => imposePods(cluster, pods),
-      exhausted: exhausted => this.nodes.exhaust(exhausted)
+      gone: (gone, before) => this.#startInstances(before.filter(machine => !gone.includes(machine)))
     }
   }
 
@@ -92,22 +101,28 @@ export class ClusterHost extends ThreadsHost {
     return this.#rules.hits
   }
 
-  override stop(): void {
-    super.stop()
-    this.nodes.stop()
+  /** The instance ends with its disk, and the cloud no longer knows it. */
+  async #terminate(machine: string, forMs: number | undefined): Promise<string> {
+    await this.parts.kill({ act: 'kill', target: machine, power: false, stayDown: true })
+    if (!this.isGone(machine)) return `killed ${machine}; it was resumed before its instance was terminated`
+    for (const { address } of this.#planOf(machine)?.children ?? []) this.parts.tellSupervisor(machine, 'drop', { address })
+    wipeDisk(this.#cluster.runtime.dataDir, machine)
+    const next =
+      forMs === undefined ? `\`kabuki chaos resume ${machine}\` starts a new instance` : `a new instance starts in ${formatDuration(forMs)}`
+    return `terminated ${machine}: its node is deleted once it counts as NotReady; ${next}`
   }
 
-  #nodeRefusal(act: Act): string | undefined {
-    const name = 'machine' in act ? act.machine : 'target' in act ? act.target : undefined
-    const machine = machineOf(name ?? '')
-    if (this.nodes.isGone(machine) && !(act.act === 'resume' && name === machine))
-      return `${machine} was terminated: \`kabuki chaos resume ${machine}\` starts a new instance`
-    if (act.act === 'shutdown') return this.nodes.shutdownRefusal(act.machine)
-    return act.act === 'terminate' ? this.nodes.terminationRefusal(act.machine) : undefined
+  #startInstances(machines: readonly string[]): void {
+    for (const machine of machines)
+      for (const child of this.#planOf(machine)?.children ?? []) this.parts.tellSupervisor(machine, 'add', child)
+  }
+
+  #planOf(machine: string): MachinePlan | undefined {
+    return this.#cluster.plan.machines.find(({ name }) => name === machine)
   }
 }
 
-function castOf(cluster: Cluster, released: () => void): Cast {
+function castOf(cluster: Cluster): Cast {
   const planned = new WeakMap<Cluster['plan'], Cast['components']>()
   return {
     runtime: cluster.runtime,
@@ -120,7 +135,6 @@ function castOf(cluster: Cluster, released: () => void): Cast {
       return components
     },
     supervisorOf: machine => `root/${machine}`,
-    released,
     // It fails only as the cluster stops, or where no fault of a link can be imposed either.
     silenced: silent => cluster.runtime.kernel?.set({ silent }).catch(() => undefined)
   }

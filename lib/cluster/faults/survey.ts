@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerManagerProtocol, SupervisorProtocol } from '../../../actors/roster.js'
 import { isStrange, type PartInfo, type PodInfo, podInfoOf, type Topology, type Wanted } from '../../faults/index.js'
-import type { Chaos, Targets } from '../../faults/threads/index.js'
+import { type Parts, placeOf, type Targets } from '../../faults/threads/index.js'
 import type { ApiRef } from '../../kubernetes/client/index.js'
 import { clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
@@ -22,15 +22,15 @@ const decoder = new TextDecoder()
 export class Survey {
   readonly foreign = new ForeignNodes()
   readonly #cluster: Cluster
-  readonly #chaos: Chaos
+  readonly #states: Pick<Parts, 'stateOf'>
   readonly #targets: Targets
   readonly #isGone: (machine: string) => boolean
   readonly #asked = new Set<string>() // The managers that have named their controllers.
 
-  constructor(cluster: Cluster, chaos: Chaos, isGone: (machine: string) => boolean) {
+  constructor(cluster: Cluster, parts: Parts, isGone: (machine: string) => boolean) {
     this.#cluster = cluster
-    this.#chaos = chaos
-    this.#targets = chaos.targets
+    this.#states = parts
+    this.#targets = parts.targets
     this.#isGone = isGone
   }
 
@@ -69,7 +69,8 @@ export class Survey {
     const { runtime } = this.#cluster
     const manager = `${machineOf(address)}/${managerActor}`
     const facts = runtime.facts.of(manager)
-    if (!this.#asked.has(manager) || facts?.leader !== true || runtime.where.of(address) !== undefined) return false
+    if (!this.#asked.has(manager) || this.#states.stateOf(manager) !== 'running') return false
+    if (facts?.leader !== true || runtime.where.of(address) !== undefined) return false
     return (
       !String(facts.down).split(' ').includes(address) &&
       this.#targets.parts().some(part => part.address === address && part.parent === manager)
@@ -89,7 +90,7 @@ export class Survey {
   async #learnControllers(): Promise<void> {
     const { runtime, plan } = this.#cluster
     const managers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === managerActor))
-    const unknown = managers.filter(({ address }) => !this.#asked.has(address) && this.#chaos.stateOf(address) === 'running')
+    const unknown = managers.filter(({ address }) => !this.#asked.has(address) && this.#states.stateOf(address) === 'running')
     const learn = async ({ address: parent, thread }: Omit<Part, 'parent'>): Promise<void> => {
       const answer = await runtime.call(parent as Ref<ControllerManagerProtocol>, askMs, 'controllers')
       if (!answer.ok) return
@@ -103,10 +104,10 @@ export class Survey {
     const { facts } = this.#cluster.runtime
     const all = this.#targets.parts()
     const leaders = new Set(elected.map(actor => this.#leaderOf(all.filter(part => part.actor === actor))))
-    return all.map(({ address, actor, thread, parent }) => {
-      const part = { address, role: actor.split(':')[0] as string, thread, state: this.#chaos.stateOf(address) }
-      if (actor === 'controller')
-        return { ...part, role: address.slice(address.indexOf('/') + 1), manager: parent, leads: leaders.has(parent) }
+    return all.map(one => {
+      const { address, actor, parent } = one
+      const part = { ...placeOf(one), role: actor.split(':')[0] as string, state: this.#states.stateOf(address) }
+      if (actor === 'controller') return { ...part, role: address.slice(address.indexOf('/') + 1), leads: leaders.has(parent) }
       const standing = actor === 'store' ? facts.of(address)?.role : undefined
       return { ...part, ...(elected.includes(actor) && { leads: leaders.has(address) }), ...(typeof standing === 'string' && { standing }) }
     })
@@ -126,7 +127,7 @@ export class Survey {
     const { facts } = this.#cluster.runtime
     const claims = parts.flatMap(({ address }) => {
       const { role, leader, term = 0 } = facts.of(address) ?? {}
-      const state = this.#chaos.stateOf(address)
+      const state = this.#states.stateOf(address)
       const isClaimed = (role === 'leader' || leader === true) && state !== 'down'
       return isClaimed ? [{ address, rank: Number(term) * 2 + (state === 'running' ? 1 : 0) }] : []
     })
@@ -137,7 +138,7 @@ export class Survey {
   async #list(resource: string): Promise<unknown[] | string> {
     const { runtime, plan } = this.#cluster
     const servers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver'))
-    for (const { address } of servers.filter(({ address }) => this.#chaos.stateOf(address) === 'running')) {
+    for (const { address } of servers.filter(({ address }) => this.#states.stateOf(address) === 'running')) {
       const answer = await runtime.call(address as ApiRef, listMs, 'request', {
         method: 'GET',
         path: `/api/v1/${resource}?resourceVersion=0`

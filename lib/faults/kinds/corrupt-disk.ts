@@ -6,6 +6,7 @@
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Aimed, FaultKind } from '../kind.js'
+import { addEffect } from '../part-conditions.js'
 import type { PartInfo, Topology } from '../targets/topology.js'
 import { diskOf, diskRefusal, membersOf } from './disk-options.js'
 
@@ -18,6 +19,9 @@ export const corruptDisk: FaultKind<'corrupt-disk', { readonly acceptLoss?: bool
   draws: { role: 'store' },
   refusal: (aimed, topology) =>
     diskRefusal(aimed, topology) ?? (aimed.fault.acceptLoss === true ? undefined : lossRefusal(aimed, topology)),
+  lasts: ({ fault }) => fault.forMs !== undefined,
+  holds: ({ hit }) => hit.machines.map(machine => `${machine}/store`),
+  impose: ({ parts }, { hit }) => addEffect(parts, hit.held, 'isDown'),
   acts: ({ fault: { forMs }, hit }) =>
     hit.machines.flatMap(machine => [
       { act: 'corrupt', member: `${machine}/store` },

@@ -10,7 +10,6 @@ export const crash: FaultKind<'crash', OfContainer & { readonly exitCode: number
   takes: 'pod',
   options: { container, exitCode: { type: 'integer', flag: 'exit-code', help: 'they exit with that code', min: 0, max: 255, default: 1 } },
   refusal: podsRefusal,
-  aspect: ({ container = '' }) => container,
   impose: (conditions, aimed) => imposeOnPods(conditions, aimed, { effect: 'crash', exitCode: aimed.fault.exitCode }),
   done: aimed => `${whomOf(aimed)} crashes with exit code ${aimed.fault.exitCode} ${untilOf(aimed)}`,
   sentence: ({ targets: [target] }) => `You make ${target} crash`

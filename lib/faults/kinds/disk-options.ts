@@ -22,8 +22,8 @@ export function diskRefusal({ hit }: Aimed, topology: Topology): string | undefi
   return `${other} keeps no member of the store on its disk${choices.length > 0 ? ': ' : ''}${choices.join('; or ')}`
 }
 
-export function imposeOnDisks({ disks }: Conditions, { hit }: Aimed, condition: DiskCondition): void {
-  for (const machine of hit.machines) disks[machine] = { ...disks[machine], ...condition }
+export function imposeOnDisks({ disks }: Conditions, { hit }: Aimed, add: (earlier: DiskCondition) => DiskCondition): void {
+  for (const machine of hit.machines) disks[machine] = { ...disks[machine], ...add(disks[machine] ?? {}) }
 }
 
 export const diskOf = ({ hit }: Aimed): string => `the disk of ${namesOf(hit.machines)}`

@@ -10,9 +10,9 @@ export const exhaust: FaultKind<'exhaust'> = {
   takes: 'node',
   word: { name: 'resource', choices: ['memory', 'disk', 'pids'] satisfies StarvedResource[] },
   options: {},
-  aspect: ({ targets }) => targets[1] as string,
   impose({ exhausted }, { fault, hit }) {
-    for (const machine of hit.machines) exhausted[machine] = [...(exhausted[machine] ?? []), fault.targets[1] as StarvedResource]
+    for (const machine of hit.machines)
+      exhausted[machine] = [...new Set([...(exhausted[machine] ?? []), fault.targets[1] as StarvedResource])]
   },
   done(aimed) {
     const lines = aimed.hit.machines.map(machine => {

@@ -1,5 +1,6 @@
 // fail-disk: the syncs of a store member fail with an I/O error. A save that fails ends the member, and its supervisor starts it again.
 
+import { eitherShare } from '../conditions.js'
 import type { FaultKind } from '../kind.js'
 import { percent } from '../options.js'
 import { untilOf } from '../words.js'
@@ -12,7 +13,8 @@ export const failDisk: FaultKind<'fail-disk', { readonly share: number }> = {
   options: { share: { type: 'share', flag: 'share', help: 'how many of them fail', default: 1 } },
   draws: { role: 'store', options: [{ share: 0.1 }, { share: 1 }] },
   refusal: diskRefusal,
-  impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, { failShare: aimed.fault.share }),
+  impose: (conditions, aimed) =>
+    imposeOnDisks(conditions, aimed, ({ failShare }) => ({ failShare: eitherShare(failShare, aimed.fault.share) })),
   done: aimed => `${percent(aimed.fault.share)} of the syncs fail on ${diskOf(aimed)} ${untilOf(aimed)}`,
   sentence: ({ targets: [target] }) => `You make the disk of ${target} fail`
 }

@@ -20,7 +20,6 @@ export const failProbe: FaultKind<'fail-probe', OfContainer & { readonly probe: 
     const instead = there.size === 0 ? 'give it one, or make it crash instead' : `use --probe ${[...there].join(' or ')}`
     return podsRefusal(aimed) ?? (there.has(fault.probe) ? undefined : `${whomOf(aimed)} has no ${fault.probe} probe: ${instead}`)
   },
-  aspect: ({ probe, container = '' }) => `${probe} ${container}`,
   impose: (conditions, aimed) => imposeOnPods(conditions, aimed, { effect: 'probe', probe: aimed.fault.probe }),
   done(aimed) {
     const { probe } = aimed.fault

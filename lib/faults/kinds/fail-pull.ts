@@ -10,7 +10,6 @@ export const failPull: FaultKind<'fail-pull', OfContainer> = {
   takes: 'future pod',
   options: { container },
   refusal: podsRefusal,
-  aspect: ({ container = '' }) => container,
   impose: (conditions, aimed) => imposeOnPods(conditions, aimed, { effect: 'pull' }),
   done(aimed) {
     const { pods } = aimed.hit

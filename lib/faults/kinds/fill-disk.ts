@@ -11,7 +11,7 @@ export const fillDisk: FaultKind<'fill-disk'> = {
   options: {},
   draws: { role: 'store' },
   refusal: diskRefusal,
-  impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, { isFull: true }),
+  impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, () => ({ isFull: true })),
   done: aimed => `filled ${diskOf(aimed)} ${untilOf(aimed)}`,
   sentence: ({ targets: [target] }) => `You fill the disk of ${target}`
 }

@@ -10,7 +10,6 @@ export const jump: FaultKind<'jump', { readonly byMs: number }> = {
   summary: 'make the clock of a machine leap forward, so that its timers fire',
   takes: 'machine',
   options: { byMs: { type: 'duration', flag: 'by', help: 'how far', min: 1, max: offMsMax, isRequired: true } },
-  aspect: (_fault, id) => id, // Jumps add up.
   draws: { options: [500, 5_000, 20_000].map(byMs => ({ byMs })) },
   impose({ clocks }, { id, fault, hit }) {
     for (const machine of hit.machines) clocks[machine] = { ...clocks[machine], jumps: { ...clocks[machine]?.jumps, [id]: fault.byMs } }

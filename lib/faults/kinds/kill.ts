@@ -5,6 +5,7 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Act } from '../host.js'
 import type { Aimed, FaultKind } from '../kind.js'
+import { addEffect } from '../part-conditions.js'
 import type { PodInfo, Topology } from '../targets/topology.js'
 import { linesOf } from '../words.js'
 import { container, containersMeant, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
@@ -15,6 +16,8 @@ export interface KillOptions extends OfContainer {
 }
 
 const killedCode = 137 // 128 and the number of SIGKILL.
+/** After a loss of power. Longer than the store waits for its leader, as every real boot is. */
+const bootMs = 1_000
 
 export const kill: FaultKind<'kill', KillOptions> = {
   name: 'kill',
@@ -29,10 +32,17 @@ export const kill: FaultKind<'kill', KillOptions> = {
     if (aimed.hit.pods.length > 0) return podsRefusal(aimed) ?? refusalToKillPods(aimed, topology)
     return aimed.fault.container === undefined ? undefined : `--container is for pods, and ${aimed.fault.targets[0]} is none`
   },
-  lasts: isKeptFromRunning,
-  aspect: ({ container = '' }) => container,
-  impose: (conditions, aimed) => imposeOnPods(conditions, aimed, { effect: 'crash', exitCode: killedCode }),
-  endsAfterMs: ({ stayDown, forMs }) => (stayDown === true ? undefined : forMs),
+  lasts: aimed => isKeptFromRunning(aimed) || aimed.fault.stayDown === true || downMsOf(aimed.fault) !== undefined,
+  holds: ({ hit }) => (hit.parts.length === 0 ? undefined : hit.parts.map(({ name }) => name)),
+  impose(conditions, aimed) {
+    const { fault, hit } = aimed
+    imposeOnPods(conditions, aimed, { effect: 'crash', exitCode: killedCode })
+    addEffect(conditions.parts, hit.held, 'isDown')
+    if (fault.power !== true) return
+    addEffect(conditions.parts, hit.held, 'hasNoPower')
+    for (const { kind, name } of hit.parts) if (kind === 'machine' && !conditions.unpowered.includes(name)) conditions.unpowered.push(name)
+  },
+  endsAfterMs: downMsOf,
   acts(aimed) {
     const { power = false, stayDown = false, forMs, container } = aimed.fault
     const pods = isKeptFromRunning(aimed) ? [] : runningOf(aimed)
@@ -46,6 +56,11 @@ export const kill: FaultKind<'kill', KillOptions> = {
       ? `killed ${whomOf(aimed)}, and again at each start for ${formatDuration(aimed.fault.forMs ?? 0)}`
       : linesOf(said),
   sentence: ({ targets: [target], power }) => (power === true ? `You cut the power of ${target}` : `You kill ${target}`)
+}
+
+/** Undefined: it is not kept down, or it is until it is resumed. */
+export function downMsOf({ stayDown, forMs, power }: KillOptions & { readonly forMs?: number | undefined }): number | undefined {
+  return stayDown === true ? undefined : (forMs ?? (power === true ? bootMs : undefined))
 }
 
 function isKeptFromRunning({ fault, hit }: Aimed<KillOptions>): boolean {

@@ -1,5 +1,6 @@
 // Link options: what all faults of links take, and what those have in common that hit a share of the messages.
 
+import { eitherShare } from '../conditions.js'
 import type { FaultBase } from '../fault.js'
 import type { FaultKind } from '../kind.js'
 import { type FaultOption, percent } from '../options.js'
@@ -21,7 +22,7 @@ export function byChance(field: 'loss' | 'duplicate' | 'reorder', fate: string):
     takes: 'link',
     options: { share: { type: 'share', flag: 'share', help: `how many are ${fate}`, default: 0.1 }, oneWay },
     impose({ links }, { fault, hit }) {
-      for (const way of hit.ways) links[way] = { ...links[way], [field]: fault.share }
+      for (const way of hit.ways) links[way] = { ...links[way], [field]: eitherShare(links[way]?.[field], fault.share) }
     },
     done: aimed => `${which(aimed.fault, sidesOf(aimed.hit))} are ${fate} ${untilOf(aimed)}`,
     sentence: fault => `You have ${which(fault, fault.targets)} ${fate}`

@@ -1,9 +1,14 @@
 // shutdown: a node ends its pods by their priority, and then goes off.
+//
+// `hit.machines` has the nodes that are still ending their pods. When one is off, the injector moves it to `hit.parts` and `hit.held`.
 
 import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
-import { parseDuration } from '../../runtime/std/index.js'
+import { formatDuration, parseDuration } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
+import { secondsOf } from '../kubelet-conditions.js'
 import { expected } from '../options.js'
+import { addEffect } from '../part-conditions.js'
+import { linesOf } from '../words.js'
 
 /** As upstream's documentation has it: 30 s, of which 10 are for critical pods. */
 const gracesDefault: readonly ShutdownGrace[] = [
@@ -27,8 +32,19 @@ export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly Shutdo
       format: (graces: readonly ShutdownGrace[]) => graces.map(({ priority, seconds }) => `${priority}=${seconds}s`).join(',')
     }
   },
-  endsAfterMs: () => undefined, // The host counts from when the machine is off.
-  acts: ({ fault: { graces = gracesDefault, forMs }, hit }) => hit.machines.map(machine => ({ act: 'shutdown', machine, graces, forMs })),
+  endsAfterMs: () => undefined, // The injector counts from when each machine is off.
+  holds: () => [],
+  impose({ parts, shuttingDown }, { fault: { graces = gracesDefault }, hit }) {
+    addEffect(parts, hit.held, 'isDown')
+    for (const machine of hit.machines) shuttingDown[machine] ??= graces
+  },
+  done({ fault: { graces = gracesDefault, forMs }, hit }) {
+    const lines = hit.machines.map(machine => {
+      const back = forMs === undefined ? `until \`kabuki chaos resume ${machine}\`` : `for ${formatDuration(forMs)}`
+      return `shutting down ${machine}: its pods have ${secondsOf(graces)} s to end, then it stays down ${back}`
+    })
+    return linesOf(lines)
+  },
   sentence: ({ targets: [machine] }) => `You shut ${machine} down`
 }
 

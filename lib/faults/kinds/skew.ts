@@ -1,6 +1,7 @@
 // skew: a machine shows the wrong time of day. Its timers keep their lengths, as those of a real machine do.
 
 import { formatDuration } from '../../runtime/std/index.js'
+import { clamped } from '../conditions.js'
 import { FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
 import { namesOf, untilOf } from '../words.js'
@@ -20,7 +21,8 @@ export const skew: FaultKind<'skew', { readonly byMs: number }> = {
   },
   draws: { options: [-300_000, -5_000, 5_000, 300_000].map(byMs => ({ byMs })) },
   impose({ clocks }, { fault, hit }) {
-    for (const machine of hit.machines) clocks[machine] = { ...clocks[machine], skewMs: fault.byMs }
+    for (const machine of hit.machines)
+      clocks[machine] = { ...clocks[machine], skewMs: clamped((clocks[machine]?.skewMs ?? 0) + fault.byMs, -offMsMax, offMsMax) }
   },
   done: aimed => `the clock of ${namesOf(aimed.hit.machines)} is ${offBy(aimed.fault.byMs)} ${untilOf(aimed)}`,
   sentence: ({ targets, byMs }) => `You set the clock of ${targets[0]} ${offBy(byMs)}`

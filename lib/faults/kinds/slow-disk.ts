@@ -15,7 +15,8 @@ export const slowDisk: FaultKind<'slow-disk', { readonly delayMs: number }> = {
   options: { delayMs: { type: 'duration', flag: 'by', help: 'each sync takes that much longer', min: 1, max: delayMsMax, default: 100 } },
   draws: { role: 'store', options: [20, 100, 600].map(delayMs => ({ delayMs })) },
   refusal: diskRefusal,
-  impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, { delayMs: aimed.fault.delayMs }),
+  impose: (conditions, aimed) =>
+    imposeOnDisks(conditions, aimed, ({ delayMs = 0 }) => ({ delayMs: Math.min(delayMs + aimed.fault.delayMs, delayMsMax) })),
   done: aimed => `slowed ${diskOf(aimed)} by ${formatDuration(aimed.fault.delayMs)} ${untilOf(aimed)}`,
   sentence: ({ targets: [target], delayMs }) => `You slow the disk of ${target} by ${delayMs} ms`
 }

@@ -17,7 +17,15 @@ export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitter
   },
   draws: { options: [{ delayMs: 5 }, { delayMs: 50 }, { delayMs: 150 }, { delayMs: 20, jitterMs: 80 }] },
   impose({ links }, { fault: { delayMs, jitterMs }, hit }) {
-    for (const way of hit.ways) links[way] = { ...links[way], delayMs, ...(jitterMs !== undefined && { jitterMs }) }
+    const sum = (earlierMs: number | undefined, ms: number): number => Math.min((earlierMs ?? 0) + ms, durationMsMax)
+    for (const way of hit.ways) {
+      const link = links[way]
+      links[way] = {
+        ...link,
+        delayMs: sum(link?.delayMs, delayMs),
+        ...(jitterMs !== undefined && { jitterMs: sum(link?.jitterMs, jitterMs) })
+      }
+    }
   },
   done({ fault, hit }) {
     const { delayMs, jitterMs } = fault

@@ -1,6 +1,7 @@
 // terminate: the instance of a node is gone with its disk, and its cloud does not know it any more.
 
 import type { FaultKind } from '../kind.js'
+import { addEffect } from '../part-conditions.js'
 
 export const terminate: FaultKind<'terminate'> = {
   name: 'terminate',
@@ -8,6 +9,11 @@ export const terminate: FaultKind<'terminate'> = {
   takes: 'node',
   options: {},
   draws: { destroys: true },
+  holds: ({ hit }) => hit.machines,
+  impose({ parts, gone }, { hit }) {
+    addEffect(parts, hit.held, 'isDown')
+    gone.push(...hit.machines.filter(machine => !gone.includes(machine)))
+  },
   acts: ({ fault: { forMs }, hit }) => hit.machines.map(machine => ({ act: 'terminate', machine, forMs })),
   sentence: ({ targets: [machine] }) => `You terminate ${machine}`
 }

@@ -11,7 +11,10 @@ import {
   FaultError,
   type FaultHost,
   type Hits,
+  KubeletConditions,
   killPod,
+  needsRunning,
+  noConditions,
   type PartInfo,
   podInfoOf,
   type Steps,
@@ -19,9 +22,8 @@ import {
   type Wanted
 } from '../index.js'
 import { ApiRules } from './api-rules.js'
-import type { PlannedMachine, SimulatedCast } from './cast.js'
+import { type PlannedMachine, type SimulatedCast, supervisorOf } from './cast.js'
 import { corrupt, setDisks } from './disks.js'
-import { Nodes } from './nodes.js'
 import { Parts } from './parts.js'
 import { machinesOf, partsOf } from './topology.js'
 import { later, runSteps } from './virtual-steps.js'
@@ -32,8 +34,8 @@ export interface SimulatedHostOptions {
   readonly client: Client
   readonly cast: SimulatedCast
   readonly apiOf: (ctx: ClientContext) => ApiClient
-  /** Has the injector look at which faults have ended. */
-  readonly review: () => void
+  /** Tells the injector that a node that is shutting down has ended its pods. */
+  readonly turnOff: (machine: string) => Steps<void>
 }
 
 /** The part of a controller manager's protocol that is used here. */
@@ -52,17 +54,22 @@ export class SimulatedHost implements FaultHost {
   readonly #options: SimulatedHostOptions
   readonly #machines: readonly PlannedMachine[]
   readonly #parts: Parts
-  readonly #nodes: Nodes
+  readonly #kubelets: KubeletConditions
   readonly #rules: ApiRules
-  #pods: Conditions['pods'] = []
+  #imposed = noConditions()
 
   constructor(options: SimulatedHostOptions) {
-    const { world, client, review } = options
+    const { world, client, turnOff } = options
     this.#options = options
     this.#machines = options.cast.machines.filter(({ name }) => name !== rootMachine)
-    this.#parts = new Parts(world, client, () => this.parts())
+    this.#parts = new Parts(world, client, () => partsOf(world, { ...options.cast, machines: this.#machines }))
     this.#rules = new ApiRules(world, client, this.#machines)
-    this.#nodes = new Nodes({ world, client, machines: this.#machines, parts: this.#parts, ended: review })
+    this.#kubelets = new KubeletConditions({
+      after: (delayMs, steps) => this.after(delayMs, steps),
+      perform: work => this.#later(work),
+      clusterMs: () => world.cluster.at(world.timeline.nowUs),
+      turnOff
+    })
   }
 
   nowMs(): number {
@@ -78,11 +85,15 @@ export class SimulatedHost implements FaultHost {
   }
 
   parts(): readonly PartInfo[] {
-    return partsOf(this.#options.world, { ...this.#options.cast, machines: this.#machines })
+    return this.#parts.all()
   }
 
   topology({ pods }: Wanted): Answer<Topology> {
-    const now = (): Topology => ({ machines: machinesOf(this.#machines, this.#nodes.isGone), parts: this.parts(), pods: [] })
+    const now = (): Topology => ({
+      machines: machinesOf(this.#machines, name => this.#imposed.gone.includes(name)),
+      parts: this.parts(),
+      pods: []
+    })
     const { apiOf } = this.#options
     if (!pods) return now()
     return this.#later(function* (ctx): Flow<Topology> {
@@ -92,43 +103,47 @@ export class SimulatedHost implements FaultHost {
   }
 
   refusalOf(act: Act): string | undefined {
-    const name = 'machine' in act ? act.machine : 'target' in act ? act.target : undefined
-    const machine = machineOf(name ?? '')
-    if (this.#nodes.isGone(machine) && !(act.act === 'resume' && name === machine))
-      return `${machine} was terminated: resume it to start a new instance`
-    switch (act.act) {
-      case 'kill':
-        return this.#parts.refusalToKill(act)
-      case 'pause':
-        return this.#parts.refusalToPause(act.target)
-      case 'shutdown':
-        return this.#parts.refusalToPause(`${act.machine}/kubelet`)
-      case 'terminate':
-        return this.#machines.some(({ name, zone }) => name === act.machine && zone !== undefined)
-          ? undefined
-          : `no cloud runs ${act.machine}: that takes a cluster with zones`
-      default:
-        return undefined
-    }
+    if (act.act === 'kill') return this.#parts.refusalToKill(act)
+    if (act.act !== 'terminate' || this.#machines.some(({ name, zone }) => name === act.machine && zone !== undefined)) return undefined
+    return `no cloud runs ${act.machine}: that takes a cluster with zones`
   }
 
-  perform(act: Act, id: string): Answer<string> {
+  prepare(act: Act): Answer<void> {
+    if (!needsRunning(act)) return undefined
+    const address = act.target
+    const manager = this.#parts.managerToStart(address) as Ref<Manager> | undefined
+    if (manager === undefined) return undefined
+    return this.#later(function* () {
+      const { ok } = yield* ask(manager, answerTimeoutMs, 'need', { address })
+      return ok ? undefined : new FaultError(`${address} cannot be started to be hit: ${manager} does not answer`, ['targets', 0])
+    })
+  }
+
+  impose(conditions: Conditions): Answer<void> {
+    const { world, client } = this.#options
+    const before = this.#imposed
+    this.#imposed = conditions
+    for (const machine of before.gone.filter(name => !conditions.gone.includes(name)))
+      for (const child of this.#childrenOf(machine)) client.tell(supervisorOf(machine), 'add', child)
+    this.#parts.impose(conditions)
+    setLinks(world, conditions.links)
+    world.setClocks(conditions.clocks)
+    for (const steps of this.#kubelets.impose(conditions)) runSteps(steps, () => {})
+    setDisks(world, client, conditions.disks, machine => !this.#machines.some(one => one.name === machine && one.hasDisk))
+    if (JSON.stringify(conditions.pods) !== JSON.stringify(before.pods)) this.#setPods(conditions.pods)
+    return this.#rules.enforce(conditions.api)
+  }
+
+  perform(act: Act): Answer<string> {
     switch (act.act) {
       case 'kill':
-        return act.stayDown || act.forMs !== undefined
-          ? this.#parts.kill(act, id)
-          : this.#onceStarted(act.target, () => this.#parts.kill(act, id))
+        return this.#parts.kill(act)
       case 'pause':
-        return this.#onceStarted(act.target, () => this.#parts.pause(act.target, id))
-      case 'resume':
-        this.#nodes.resume(act.target)
-        return this.#parts.resume(act.target, this.#nodes.isGone)
+        return `${act.target} stands still`
       case 'letGo':
         return this.#rules.letGo(act.rule)
-      case 'shutdown':
-        return this.#nodes.shutDown(act, id)
       case 'terminate':
-        return this.#nodes.terminate(act.machine, id)
+        return this.#terminate(act.machine)
       case 'killPod':
         return this.#later(() => killPod(act))
       case 'corrupt':
@@ -138,46 +153,26 @@ export class SimulatedHost implements FaultHost {
     }
   }
 
-  holds(id: string): boolean {
-    return this.#parts.holds(id) || this.#nodes.holds(id)
-  }
-
-  release(id: string): void {
-    this.#nodes.release(id)
-    this.#parts.release(id)
-  }
-
-  impose(conditions: Conditions): Answer<void> {
-    const { world } = this.#options
-    setLinks(world, conditions.links)
-    world.setClocks(conditions.clocks)
-    this.#nodes.exhaust(conditions.exhausted)
-    setDisks(world, this.#options.client, conditions.disks, machine => !this.#machines.some(one => one.name === machine && one.hasDisk))
-    this.#setPods(conditions.pods)
-    return this.#rules.enforce(conditions.api)
-  }
-
   hits(): Answer<Hits> {
     return this.#rules.hits
   }
 
   /** Supervisors keep them for each later life of their kubelets. */
   #setPods(pods: Conditions['pods']): void {
-    if (JSON.stringify(pods) === JSON.stringify(this.#pods)) return
-    this.#pods = pods
     const faults = pods.length === 0 ? undefined : pods
     for (const { address, actor } of this.#machines.flatMap(({ children }) => children))
       if (actor === 'kubelet')
         this.#options.client.tell(`${rootMachine}/${machineOf(address)}` as Ref<Supervisor>, 'setFaults', { address, faults })
   }
 
-  #onceStarted(address: string, hit: () => string): Answer<string> {
-    const { world, client } = this.#options
-    const manager = this.#parts.managerToStart(address) as Ref<Manager> | undefined
-    if (manager === undefined) return hit()
-    const started = later(world, client, () => ask(manager, answerTimeoutMs, 'need', { address }))
-    const refusal = new FaultError(`${address} cannot be started to be hit: ${manager} does not answer`, ['targets', 0])
-    return { later: answer => started.later(({ ok }) => answer(ok ? hit() : (refusal as never))) }
+  #terminate(machine: string): string {
+    this.#parts.kill({ act: 'kill', target: machine, power: false, stayDown: true })
+    for (const { address } of this.#childrenOf(machine)) this.#options.client.tell(supervisorOf(machine), 'drop', { address })
+    return `${machine} is terminated: its node is deleted once it counts as NotReady`
+  }
+
+  #childrenOf(machine: string): PlannedMachine['children'] {
+    return this.#machines.find(({ name }) => name === machine)?.children ?? []
   }
 
   #later<T>(work: (ctx: ClientContext) => Flow<T | FaultError>): Answer<T> {

@@ -65,7 +65,13 @@ export class SimulatedCluster {
     this.#onlooker = onlooker
     this.#client = world.newClient(somebody)
     this.#apiOf = ctx => new ApiClient(ctx, { apiservers, fieldManager: 'kabuki', timeoutMs: answerTimeoutMs })
-    this.#host = new SimulatedHost({ world, client: this.#client, cast, apiOf: this.#apiOf, review: () => this.injector.review() })
+    this.#host = new SimulatedHost({
+      world,
+      client: this.#client,
+      cast,
+      apiOf: this.#apiOf,
+      turnOff: machine => this.injector.turnOff(machine)
+    })
     this.injector = new Injector(this.#host)
     this.injector.listen(({ type, record: { fault, sentence: text, targets } }) => {
       const isHarm = kindOf(fault).mends !== true

@@ -14,8 +14,8 @@ import type { Topology, Wanted } from './topology.js'
 /** Every thread is told of each. */
 export const waysMax = 100_000
 
-type Aiming = FaultBase & { readonly oneWay?: boolean }
-type Taking = Pick<FaultKind, 'takes' | 'mends' | 'reachesForeign'>
+type Aiming = FaultBase & { readonly oneWay?: boolean; readonly stayDown?: boolean }
+type Taking = Pick<FaultKind, 'takes' | 'mends' | 'reachesForeign' | 'lasts'>
 
 export const wantedFor = ({ targets }: FaultBase): Wanted => ({
   pods: targets.some(text => parseTarget(text).of === 'pods'),
@@ -37,6 +37,7 @@ export function aim(kind: Taking, fault: Aiming, own: Topology): Hit {
     const parts = partsNamed(target.names, topology, {
       isForAll: isMending || fault.pick !== undefined,
       takesDown: isMending,
+      outlasts: outlasts(kind, fault),
       wantsMachines: false
     })
     return { ...noHit, parts: picked(fault, parts, ({ name }) => name) }
@@ -60,17 +61,27 @@ function podsHit({ takes }: Taking, fault: Aiming, terms: readonly PodTerm[], to
   return { ...noHit, pods, selections: pods.map(selectionOf) }
 }
 
-function machinesNamed({ takes, mends }: Taking, fault: Aiming, at: number, topology: Topology): string[] {
+/** Whether the fault may still be in force when a part that is down now comes back. What is picked is always picked from what runs. */
+const outlasts = ({ lasts }: Taking, { forMs, stayDown, pick }: Aiming): boolean =>
+  pick === undefined && (lasts === undefined || forMs !== undefined || stayDown === true)
+
+function machinesNamed(kind: Taking, fault: Aiming, at: number, topology: Topology): string[] {
+  const { takes, mends } = kind
   const target = parseTarget(fault.targets[at] as string)
   const names = target.of === 'parts' ? target.names : []
   const isMending = mends === true
   const isPicked = at === 0 && fault.pick !== undefined
-  const parts = partsNamed(names, topology, { isForAll: isMending || isPicked, takesDown: isMending, wantsMachines: true })
+  const parts = partsNamed(names, topology, {
+    isForAll: isMending || isPicked,
+    takesDown: isMending,
+    outlasts: outlasts(kind, fault),
+    wantsMachines: true
+  })
   const known = new Map(topology.machines.map(machine => [machine.name, machine]))
   const refusalOf = (name: string): string | undefined => {
     const machine = known.get(name)
     if (machine === undefined) return `${fault.targets[at]} is on no machine that can fail: ${namesOf([...known.keys()])}`
-    if (machine.isGone === true && !isMending) return `${name} was terminated: \`kabuki chaos resume ${name}\` starts a new instance`
+    if (machine.isGone === true && isPicked) return `${name} was terminated: \`kabuki chaos resume ${name}\` starts a new instance`
     return takes === 'node' && !machine.isNode ? `${name} is no node: \`kubectl get nodes\` lists them` : undefined
   }
   const found = [...new Set(parts.map(({ name }) => machineOf(name)))]

@@ -14,6 +14,8 @@ export interface Search {
   readonly isForAll: boolean
   /** Globs and roles also find what is down. */
   readonly takesDown: boolean
+  /** The fault lasts, so globs and zones also find what is down now and may come back. */
+  readonly outlasts: boolean
   /** Only the machines of what is found count. */
   readonly wantsMachines: boolean
 }
@@ -49,6 +51,8 @@ function standsFor(name: string, topology: Topology, search: Search): string[] {
   if (isOwnName(name, topology)) return [name]
   if (name.startsWith(zonePrefix)) return inZone(name.slice(zonePrefix.length), topology, search)
   if (isGlob(name)) return matching(name, topology, search)
+  const former = inFormerThread(name, topology, search)
+  if (former.length > 0) return former
   const [said = '', standing, ...more] = (name === 'leader' || name === 'follower' ? `store:${name}` : name).split(':')
   const having = (role: string): PartInfo[] => topology.parts.filter(part => part.role === role)
   const all = having(said).length > 0 ? having(said) : having(said.replace(/^kube-/, ''))
@@ -56,22 +60,32 @@ function standsFor(name: string, topology: Topology, search: Search): string[] {
   return inRole(all, standing, search).map(({ address }) => address)
 }
 
-function inZone(zone: string, { machines }: Topology, { takesDown }: Search): string[] {
+function inZone(zone: string, { machines }: Topology, { takesDown, outlasts }: Search): string[] {
   const zones = [...new Set(machines.flatMap(machine => machine.zone ?? []))]
   if (zones.length === 0)
     throw new FaultError('no node is in a zone: start the cluster with --zones, or label nodes topology.kubernetes.io/zone')
   const found = machines.filter(machine => machine.zone !== undefined && matchesGlob(zone, machine.zone))
   if (found.length === 0) throw new FaultError(`there is no zone ${JSON.stringify(zone)}: ${namesOf(zones)}`)
-  const left = found.filter(({ isGone }) => takesDown || isGone !== true)
+  const left = found.filter(({ isGone }) => takesDown || outlasts || isGone !== true)
   return (left.length > 0 ? left : found).map(({ name }) => name)
 }
 
 const isUp = ({ state }: PartInfo): boolean => state === 'running' || state === 'paused'
 
+/** Earlier releases ran the kubelets and kube-proxies of several nodes in a thread such as `root/nodes-1-3`. Its name still stands for them. */
+function inFormerThread(name: string, { parts }: Topology, { takesDown, outlasts }: Search): string[] {
+  const [, what, first, last] = /^root\/(nodes|kubelet|kube-proxy)-(\d+)-(\d+)$/.exec(name) ?? []
+  const roles = what === 'nodes' ? ['kubelet', 'kube-proxy'] : [what]
+  const numberOf = ({ address }: PartInfo): number => Number(/worker-(\d+)\//.exec(address)?.[1])
+  const all = parts.filter(part => roles.includes(part.role) && numberOf(part) >= Number(first) && numberOf(part) <= Number(last))
+  return (takesDown || outlasts || !all.some(isUp) ? all : all.filter(isUp)).map(({ address }) => address)
+}
+
 /** What is on `root` keeps the others alive, and is hit only by its own name. */
 function matching(glob: string, { machines, parts }: Topology, search: Search): string[] {
   const all = parts.filter(({ address }) => machineOf(address) !== 'root')
-  const running = new Set(all.filter(isUp).flatMap(({ address }) => [address, machineOf(address)]))
+  const isHit = (part: PartInfo): boolean => isUp(part) || (search.outlasts && part.state === 'down')
+  const running = new Set(all.filter(isHit).flatMap(({ address }) => [address, machineOf(address)]))
   const names = [...machines.map(({ name }) => name), ...all.map(({ address }) => address)]
   const found = names.filter(name => matchesGlob(glob, name))
   if (found.length === 0) throw new FaultError(`nothing matches ${JSON.stringify(glob)}: ${nearestInWords(glob, names)}; ${listing}`)

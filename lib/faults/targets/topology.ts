@@ -47,6 +47,8 @@ export interface PartInfo {
   readonly leads?: boolean
   /** The address of a controller's manager. */
   readonly manager?: string
+  /** The address of the actor that started a container. */
+  readonly parent?: string
   /** What a member of the store says that it is: `leader`, `follower`, `learner`, `recovering`. */
   readonly standing?: string
 }

@@ -1,23 +1,34 @@
 // ThreadsHost: does to actors on threads what the injector asks for. It knows parts, links, clocks and disks, and nothing of Kubernetes.
 
 import { networkFaultsOf, setDisks } from '../../runtime/threads/index.js'
-import { type Act, type Conditions, type FaultHost, type Hits, noConditions, type Steps, type Topology, type Wanted } from '../index.js'
-import { Chaos } from './chaos.js'
+import {
+  type Act,
+  type Conditions,
+  type FaultHost,
+  type Hits,
+  needsRunning,
+  noConditions,
+  type Steps,
+  type Topology,
+  type Wanted
+} from '../index.js'
+import { Parts } from './parts.js'
 import { runSteps } from './real-steps.js'
-import type { Cast } from './targets.js'
+import { type Cast, placeOf } from './targets.js'
 
-/** What makes each kind of condition so. */
-export type Imposers = { readonly [Field in keyof Conditions]?: (value: Conditions[Field]) => unknown }
+/** What applies each kind of condition. It is called only when that kind has changed. */
+export type Imposers = { readonly [Field in keyof Conditions]?: (value: Conditions[Field], before: Conditions[Field]) => unknown }
 
 export class ThreadsHost implements FaultHost {
-  readonly chaos: Chaos
+  readonly parts: Parts
   readonly #runtime: Cast['runtime']
   readonly #timers = new Set<NodeJS.Timeout>()
   #imposed = noConditions()
+  #isStopped = false
 
   constructor(cast: Cast) {
     this.#runtime = cast.runtime
-    this.chaos = new Chaos(cast)
+    this.parts = new Parts(cast)
   }
 
   nowMs(): number {
@@ -25,6 +36,7 @@ export class ThreadsHost implements FaultHost {
   }
 
   after(delayMs: number, steps: () => Steps<unknown>): () => void {
+    if (this.#isStopped) return () => {}
     const cancel = (): void => {
       clearTimeout(timer)
       this.#timers.delete(timer)
@@ -36,10 +48,10 @@ export class ThreadsHost implements FaultHost {
   }
 
   async topology(_wanted: Wanted): Promise<Topology> {
-    const { chaos } = this
+    const { parts } = this
     return {
-      machines: chaos.targets.machines().map(name => ({ name, isNode: false, hasDisk: true })),
-      parts: chaos.targets.parts().map(({ address, actor, thread }) => ({ address, role: actor, thread, state: chaos.stateOf(address) })),
+      machines: parts.targets.machines().map(name => ({ name, isNode: false, hasDisk: true })),
+      parts: parts.targets.parts().map(part => ({ ...placeOf(part), role: part.actor, state: parts.stateOf(part.address) })),
       pods: []
     }
   }
@@ -53,44 +65,33 @@ export class ThreadsHost implements FaultHost {
 
   /** Throws if that cannot be done. `isComing`: its target does not run, and will be started first. */
   protected async refuse(act: Act, isComing = false): Promise<void> {
-    if (act.act === 'pause') await this.chaos.toPause(act.target, isComing)
-    else if (act.act === 'kill') await this.chaos.toKill(act.target, act.stayDown || act.forMs !== undefined, act.power, isComing)
-    else if (act.act !== 'resume') throw needsCluster(act)
+    if (act.act === 'pause') await this.parts.checkPause(act.target)
+    else if (act.act === 'kill') await this.parts.checkKill(act, isComing)
+    else throw needsCluster(act)
   }
 
-  async perform(act: Act, id: string): Promise<string> {
-    switch (act.act) {
-      case 'kill':
-        return this.chaos.kill(
-          act.target,
-          { power: act.power, stayDown: act.stayDown, ...(act.forMs !== undefined && { forMs: act.forMs }) },
-          id
-        )
-      case 'pause':
-        return this.chaos.pause(act.target, undefined, id)
-      case 'resume':
-        return act.target === undefined ? this.chaos.resumeAll(() => false) : this.chaos.resume(act.target)
-      default:
-        throw needsCluster(act)
-    }
+  async prepare(act: Act): Promise<void> {
+    if (needsRunning(act)) await this.parts.untilRestarted(act.target)
   }
 
-  holds(id: string): boolean {
-    return this.chaos.holds(id)
-  }
-
-  release(id: string): Promise<void> {
-    return this.chaos.release(id)
-  }
-
-  /** Only what has changed is told. */
+  /** All kinds of condition are imposed side by side: what is paused has to continue before it can hear of the others. */
   async impose(conditions: Conditions): Promise<void> {
     const before = this.#imposed
     this.#imposed = conditions
     const imposers = this.imposers()
-    const told = <Field extends keyof Conditions>(field: Field): unknown =>
-      JSON.stringify(before[field]) === JSON.stringify(conditions[field]) ? undefined : imposers[field]?.(conditions[field])
-    await Promise.all((Object.keys(conditions) as (keyof Conditions)[]).map(told))
+    const tell = <Field extends keyof Conditions>(field: Field): unknown =>
+      JSON.stringify(before[field]) === JSON.stringify(conditions[field]) ? undefined : imposers[field]?.(conditions[field], before[field])
+    await Promise.all([...(Object.keys(imposers) as (keyof Conditions)[]).map(tell), this.parts.impose(conditions)])
+  }
+
+  async perform(act: Act): Promise<string> {
+    if (act.act === 'kill') return this.parts.kill(act)
+    if (act.act === 'pause') return `paused ${this.parts.targets.named(act.target).kind} ${act.target}`
+    throw needsCluster(act)
+  }
+
+  isGone(machine: string): boolean {
+    return this.#imposed.gone.includes(machine)
   }
 
   protected imposers(): Imposers {
@@ -107,8 +108,9 @@ export class ThreadsHost implements FaultHost {
   }
 
   stop(): void {
+    this.#isStopped = true
     for (const timer of this.#timers) clearTimeout(timer)
-    this.chaos.stop()
+    this.parts.stop()
   }
 }
 

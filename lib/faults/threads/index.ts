@@ -2,5 +2,6 @@
 
 export { Chaos, type KillOptions } from './chaos.js'
 export { type Imposers, ThreadsHost } from './host.js'
+export type { Parts } from './parts.js'
 export { runSteps } from './real-steps.js'
-export type { Cast, Targets } from './targets.js'
+export { type Cast, placeOf, type Targets } from './targets.js'

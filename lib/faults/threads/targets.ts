@@ -2,6 +2,7 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import type { Part, Runtime } from '../../runtime/threads/index.js'
+import type { Placed } from '../index.js'
 
 export interface Cast {
   readonly runtime: Runtime
@@ -11,8 +12,6 @@ export interface Cast {
   readonly supervisorOf: (machine: string) => string
   /** What is planned for supervisors to keep alive. It is the same list until the plan changes. */
   readonly components: readonly Omit<Part, 'parent'>[]
-  /** Is called when a fault has ended by its time. */
-  readonly released?: () => void
   /** Is told which machines have no power, whenever that may have changed. */
   readonly silenced?: (machines: readonly string[]) => Promise<void> | undefined
 }
@@ -122,6 +121,12 @@ export class Targets {
     this.#index = { running, components, parts, machines, onMachine, inThread }
     return this.#index
   }
+}
+
+/** A parent on the same machine is a manager or starts containers. Supervisors are on `root`. */
+export function placeOf({ address, actor, thread, parent }: Part): Placed {
+  if (machineOf(parent) !== machineOf(address) || machineOf(address) === 'root') return { address, thread }
+  return actor === 'controller' ? { address, thread, manager: parent } : { address, thread, parent }
 }
 
 function grouped(parts: readonly Part[], keyOf: (part: Part) => string): Map<string, Part[]> {

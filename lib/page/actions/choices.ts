@@ -44,7 +44,7 @@ export function choicesFor(subject: Subject, manner: Manner): Choice[] {
     return isMachine ? [starts, ...linkChoices(subject, manner)] : [starts]
   }
   const { stayDown } = manner
-  const back = stayDown ? 'It stays down until you start it again.' : 'It is started again by itself.'
+  const back = stayDown || state === 'paused' ? 'It stays down until you start it again.' : 'It is started again by itself.'
   const after = subject.leads ? ` Another has to lead meanwhile.` : ''
   const kill: Choice = {
     title: 'Kill',

@@ -1,11 +1,10 @@
 // Breaker: injects the faults of a plan on a running cluster, each at its time or as soon after it as the cluster answers.
 //
-// Guarantee: it ends every fault that it began, by its id, and no other. It leaves out a fault that would disturb one of somebody else's.
+// Guarantee: it ends every fault that it began, by its id, and no other.
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Fault, type FaultList, type FaultRecord, kindOf, type Topology } from '../../faults/index.js'
-import { machineOf } from '../../runtime/actor/index.js'
+import type { Fault, FaultList, FaultRecord, Topology } from '../../faults/index.js'
 import type { LiveFault } from './fault-plan.js'
 import { insist, type Target } from './target.js'
 
@@ -18,7 +17,7 @@ const patienceMs = 1_000
 export class Breaker {
   /** Those whose time has come. */
   readonly drawn: LiveFault[] = []
-  /** Of those, the ones that were refused or left out: mostly of a controller that did not run then. */
+  /** Of those, the ones that were refused: mostly of a controller that did not run then. */
   readonly refused: LiveFault[] = []
   readonly #target: Target
   readonly #listener: FaultListener
@@ -89,12 +88,9 @@ export class Breaker {
     }
   }
 
-  /** Rejects if it is to be left out. */
+  /** Rejects if it needs a pod and none runs. */
   async #aimed({ fault, pod }: LiveFault): Promise<Fault> {
-    const aimed = pod === undefined ? (fault as Fault) : { ...(fault as Fault), targets: [await this.#podAt(pod, fault as Fault)] }
-    const others = (await this.#inForce()).filter(({ id }) => !id.startsWith(this.#prefix))
-    if (others.some(other => disturbs(aimed, other))) throw new Error('somebody else has broken that')
-    return aimed
+    return pod === undefined ? (fault as Fault) : { ...(fault as Fault), targets: [await this.#podAt(pod, fault as Fault)] }
   }
 
   async #podAt(share: number, { action }: Fault): Promise<string> {
@@ -117,16 +113,4 @@ export class Breaker {
     if ((await this.#inForce()).some(record => record.id === id))
       await this.#target.call({ method: 'chaos', params: { action: 'heal', targets: [id] } })
   }
-}
-
-/** A later fault takes what it hits from an earlier one, and its end would then heal that too. */
-function disturbs(fault: Fault, other: FaultRecord): boolean {
-  const [kind, its] = [kindOf(fault), kindOf(other.fault)]
-  const [target] = fault.targets
-  if (target === undefined) return false
-  if (target.startsWith('pod/')) return other.targets.some(name => name.startsWith('pod/'))
-  if (kind.takes === 'link' || its.takes === 'link') return kind === its
-  // The nodes of a large cluster share threads of `root`.
-  const isNear = (name: string): boolean => machineOf(name) === machineOf(target) || [name, target].map(machineOf).includes('root')
-  return (kind === its || (kind.acts !== undefined && its.acts !== undefined)) && other.targets.some(isNear)
 }

@@ -125,12 +125,12 @@ export function planLiveFaults(
   return plan
 }
 
-/** Two faults of one place do not overlap: the later would take it from the earlier, or find nothing that runs. */
+/** Two faults of one place are not drawn to overlap: the later would often add nothing, or find nothing that runs. */
 function placesOf({ kind, fault }: LiveFault, { actors }: LiveTargets): string[] {
   if (fault === undefined || fault.targets.length === 0) return [kind]
-  const { takes, acts } = kindOf(fault)
+  const { takes, holds } = kindOf(fault)
   if (takes === 'link') return fault.targets.map(name => `links of ${name}`)
-  if (acts === undefined) return [`${kind} of ${fault.targets[0]}`]
+  if (holds === undefined) return [`${kind} of ${fault.targets[0]}`]
   const hit = actors.filter(({ address, thread }) => [address, thread, machineOf(address)].includes(fault.targets[0] as string))
   return hit.map(({ thread }) => thread)
 }

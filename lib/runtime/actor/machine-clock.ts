@@ -20,6 +20,8 @@ export interface ClockCondition {
 export interface ClockSetting extends ClockCondition {
   /** The cluster time at which it began to run at that rate, so that all threads of a machine show the same time of day. */
   readonly sinceMs: number
+  /** What its time of day had gained by then, at earlier rates. It is kept until the last drift ends. */
+  readonly gainedMs?: number
 }
 
 /** By machine. */
@@ -27,10 +29,12 @@ export type ClockSettings = Readonly<Record<string, ClockSetting>>
 
 /** What a host hands its threads when the conditions change at `clusterMs`. */
 export function clockSettingsOf(clocks: Readonly<Record<string, ClockCondition>>, before: ClockSettings, clusterMs: number): ClockSettings {
-  const settingOf = (clock: ClockCondition, old: ClockSetting | undefined): ClockSetting => ({
-    ...clock,
-    sinceMs: old !== undefined && old.rate === clock.rate ? old.sinceMs : clusterMs
-  })
+  const settingOf = (clock: ClockCondition, old: ClockSetting | undefined): ClockSetting => {
+    if (old?.rate === undefined || clock.rate === undefined) return { ...clock, sinceMs: clusterMs }
+    const { rate, sinceMs, gainedMs = 0 } = old
+    if (rate === clock.rate) return { ...clock, sinceMs, gainedMs }
+    return { ...clock, sinceMs: clusterMs, gainedMs: gainedMs + (clusterMs - sinceMs) * (rate - 1) }
+  }
   return Object.fromEntries(Object.entries(clocks).map(([machine, clock]) => [machine, settingOf(clock, before[machine])]))
 }
 
@@ -41,7 +45,7 @@ class MachineClock implements Clocks {
   rate = 1
   readonly #host: Clocks
   #setting = right
-  #aheadMs = 0 // Of the time of day, without the drift.
+  #aheadMs = 0 // Of the time of day, without the drift since it was last set.
   #changedMs = 0 // When it was last set, by the host's real clock.
   #shownMs = 0 // What its real clock showed then.
 
@@ -60,13 +64,13 @@ class MachineClock implements Clocks {
 
   /** Answers how far it leapt. */
   set(setting: ClockSetting): number {
-    const { skewMs = 0, rate = 1, jumps = {} } = setting
+    const { skewMs = 0, rate = 1, jumps = {}, gainedMs = 0 } = setting
     const known = this.#setting.jumps ?? {}
     const leapMs = sum(Object.entries(jumps).map(([id, byMs]) => (Object.hasOwn(known, id) ? 0 : byMs)))
     const hostMs = this.#host.nowMs()
     this.#shownMs += (hostMs - this.#changedMs) * this.rate + leapMs
     this.#changedMs = hostMs
-    this.#aheadMs = skewMs + sum(Object.values(jumps))
+    this.#aheadMs = skewMs + gainedMs + sum(Object.values(jumps))
     this.#setting = setting
     this.rate = rate
     return leapMs

@@ -223,7 +223,10 @@ export class Runtime implements Directory {
   }
 
   async pauseActor(address: string): Promise<boolean> {
-    const isPaused = (await this.where.of(address)?.unlessEnded(thread => thread.pause(address))) ?? false
+    const handle = this.where.of(address)
+    let isPaused = false
+    await handle?.unlessPaused(async thread => (isPaused = await thread.pause(address)))
+    isPaused ||= handle?.paused === true // A paused thread does it when it goes on.
     if (isPaused) this.#archive?.actorPaused(address, true)
     return isPaused
   }

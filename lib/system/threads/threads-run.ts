@@ -99,8 +99,7 @@ class Run {
       runtime,
       machines: system.machines.map(({ name }) => name),
       components: system.machines.flatMap(({ children }) => children),
-      supervisorOf: machine => `root/${machine}`,
-      released: () => this.#injector.review()
+      supervisorOf: machine => `root/${machine}`
     })
     this.#injector = new Injector(this.#host)
     this.#injector.listen(({ type, record: { text } }) => type === 'ended' && this.#sightings.note({ what: 'fault', stage: 'over', text }))

@@ -1,4 +1,5 @@
-// Row: one fault of the table, and how it is run against one kind of target: all is well, the fault shows, it ends, all is well again.
+// Row: one fault of the table, and how it is run against one kind of target: all is well, the fault shows, it outlasts a short
+// one of its kind, it ends, all is well again.
 
 import type { Aim, Aims } from './aims.js'
 import { becomes, type Subject } from './subject.js'
@@ -27,6 +28,9 @@ export interface Row {
 }
 
 const limitMs = 60_000
+const shortMs = 200
+/** Most victims would be well again within this time if the short fault had healed them. */
+const recoveryMs = 1_500
 
 /** Rejects with the step that failed. `seenWell`: those that were well when this row last looked at them. */
 export async function runRow(cluster: Subject, row: Row, aim: Aim, isTimed: boolean, seenWell: Set<string>): Promise<void> {
@@ -46,6 +50,15 @@ export async function runRow(cluster: Subject, row: Row, aim: Aim, isTimed: bool
   const hit = whom.pick === undefined ? victims : victims.filter(name => targets.some(target => target.split('/').includes(name)))
   if (hit.length !== (whom.pick ?? victims.length)) throw new Error(`drawn were ${targets.join(', ')}`)
   await expect(hit, false, 'shows nothing of the fault')
+  if (!isTimed && row.isOnce !== true && row.fault.forMs === undefined) {
+    const short = { ...row.fault, ...whom, pick: undefined, forMs: shortMs }
+    await cluster.inject({ ...short, targets: [...(targets.length > 0 ? [targets.join(',')] : []), ...(row.also ?? [])] })
+    await cluster.sleep(2 * shortMs)
+    await row.afterwards?.(cluster, hit)
+    const [name = ''] = hit
+    if (await becomes(cluster, () => row.isWell(cluster, name), recoveryMs))
+      throw new Error(`a short fault has ended the long one on ${name}`)
+  }
   // Members that are both needed cannot be told apart by a write.
   const others = [...spared, ...victims.filter(name => !hit.includes(name) && !name.startsWith('control-'))]
   await expect(others, true, 'is hit too')

@@ -97,6 +97,8 @@ export const faults: readonly Case[] = [
       await h.until('its hour is over', () => fired(h, a, 'a').length === 2)
       t.ok((fired(h, a, 'a')[1]?.fields.nowMs as number) - armed.nowMs > hourMs - 60_000, 'by its own clock it was not early')
       t.ok((await hoursAhead(h, a, b)) >= 1)
+      await h.setClocks({ m1: { rate: 2 } })
+      t.ok((await hoursAhead(h, a, b)) >= 1, 'what it has gained stays while any drift lasts')
       await h.setClocks({})
       t.equal(await hoursAhead(h, a, b), 0)
     }

@@ -31,7 +31,7 @@ export class Outages {
       for (const address of addresses) this.#facts.forget(address, powerLost)
     }
     const all = (): string[] => [...actors, ...handles.flatMap(handle => [...handle.actors.keys()])]
-    const held = [...handles.map(park), ...actors.map(address => this.#where.of(address)?.unlessEnded(thread => thread.pause(address)))]
+    const held = [...handles.map(park), ...actors.map(address => this.#where.of(address)?.unlessPaused(thread => thread.pause(address)))]
     silenced(all())
     await Promise.all(held)
     silenced(all()) // Also those that began in a last turn.

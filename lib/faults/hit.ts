@@ -1,0 +1,38 @@
+// Hit: what is left of a fault's targets when some of them are healed or resumed. Each function returns the same hit if nothing changes.
+
+import { machineOf } from '../runtime/actor/index.js'
+import type { Hit, NamedPart } from './kind.js'
+import { isWithin, type Placed } from './part-conditions.js'
+import { keyOf } from './targets/pods.js'
+
+/** Ways, machines and the keys of selections: what `heal` can end one by one. */
+export const unitsOf = ({ ways, machines, selections }: Hit): string[] => [...ways, ...machines, ...selections.map(keyOf)]
+
+export const isEmpty = (hit: Hit): boolean => unitsOf(hit).length === 0 && hit.held.length === 0
+
+export function withoutUnits(hit: Hit, units: ReadonlySet<string>): Hit {
+  const stays = (unit: string): boolean => !units.has(unit)
+  if (unitsOf(hit).every(stays)) return hit
+  return {
+    ...hit,
+    ways: hit.ways.filter(stays),
+    machines: hit.machines.filter(stays),
+    selections: hit.selections.filter(selection => stays(keyOf(selection))),
+    pods: hit.pods.filter(pod => stays(keyOf(pod)))
+  }
+}
+
+/** Frees the held actors in those machines, threads and actors. A part that is only partly freed is replaced by its other actors. */
+export function withoutParts(hit: Hit, names: ReadonlySet<string>, mayGo = (_actor: Placed): boolean => true): Hit {
+  const isFreed = (actor: Placed): boolean => isWithin(actor, names) && mayGo(actor)
+  const freed = hit.held.filter(isFreed)
+  const held = hit.held.filter(actor => !isFreed(actor))
+  const touched = new Set(freed.flatMap(({ address, thread }) => [address, thread, machineOf(address)]))
+  const stillHeld = new Set(held.map(({ address }) => machineOf(address)))
+  const isNamed = (machine: string): boolean => names.has(machine) || touched.has(machine)
+  const machines = hit.machines.filter(machine => stillHeld.has(machine) || !isNamed(machine))
+  if (freed.length === 0 && machines.length === hit.machines.length) return hit
+  const split = new Set(hit.parts.map(({ name }) => name).filter(name => touched.has(name)))
+  const rest = held.filter(actor => isWithin(actor, split)).map(({ address }): NamedPart => ({ kind: 'actor', name: address }))
+  return { ...hit, held, machines, parts: [...hit.parts.filter(({ name }) => !split.has(name)), ...rest] }
+}

@@ -1,0 +1,106 @@
+// KubeletConditions: tells kubelets that their node is short of a resource or is shutting down, on either host.
+//
+// Guarantee: a kubelet that is paused or restarts learns its conditions, and their end. Each message is repeated for as long as it matters.
+
+import type { ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
+import { ask, type Flow, type Outcome, type Ref } from '../runtime/actor/index.js'
+import { type Conditions, noConditions } from './conditions.js'
+import type { FaultHost } from './host.js'
+import { type Answer, answerOf, type Steps } from './steps.js'
+
+/** The part of a kubelet's protocol that is used here. */
+interface Kubelet {
+  exhaust(what: { readonly resources: readonly StarvedResource[] }): unknown
+  /** Answers whether all pods have ended. */
+  shutDown(how: { readonly graces: readonly ShutdownGrace[] | undefined }): boolean
+}
+
+export interface KubeletSurroundings extends Pick<FaultHost, 'after'> {
+  perform<T>(work: () => Flow<T>): Answer<T>
+  clusterMs(): number
+  /** Is called when a node that is shutting down can be turned off. */
+  turnOff(machine: string): Steps<void>
+}
+
+/** One message that is being repeated. A later message with the same key replaces it. */
+interface Notice {
+  readonly key: string
+  readonly everyMs: number
+  send(): Flow<Outcome<unknown>>
+  /** Whether that outcome makes further messages unnecessary. */
+  isDone(outcome: Outcome<unknown>): boolean
+  next?(): Steps<void>
+}
+
+const tellMs = 1_000
+const lookMs = 100
+/** A node turns off this long after the time of its pods, whatever its kubelet says. */
+const marginMs = 5_000
+
+const kubeletOf = (machine: string): Ref<Kubelet> => `${machine}/kubelet` as string as Ref<Kubelet>
+/** A kubelet that does not run starts without any condition. */
+const isHeard = (outcome: Outcome<unknown>): boolean => outcome.ok || outcome.error.code === 'unreachable'
+
+export const secondsOf = (graces: readonly ShutdownGrace[]): number => graces.reduce((sum, { seconds }) => sum + seconds, 0)
+
+export class KubeletConditions {
+  readonly #around: KubeletSurroundings
+  readonly #notices = new Map<string, Notice>()
+  #conditions = noConditions()
+
+  constructor(around: KubeletSurroundings) {
+    this.#around = around
+  }
+
+  /** Returns the steps that send the first message about each change. The host runs them side by side. */
+  impose(conditions: Conditions): Steps<void>[] {
+    const before = this.#conditions
+    this.#conditions = conditions
+    const changed = (field: 'exhausted' | 'shuttingDown'): string[] =>
+      Object.keys({ ...before[field], ...conditions[field] }).filter(
+        machine => JSON.stringify(before[field][machine]) !== JSON.stringify(conditions[field][machine])
+      )
+    const notices = [
+      ...changed('exhausted').map(machine => this.#exhaustNotice(machine)),
+      ...changed('shuttingDown').map(machine => this.#shutdownNotice(machine))
+    ]
+    for (const notice of notices) this.#notices.set(notice.key, notice)
+    return notices.map(notice => this.#repeat(notice))
+  }
+
+  #exhaustNotice(machine: string): Notice {
+    const resources = this.#conditions.exhausted[machine] ?? []
+    return {
+      key: `exhaust ${machine}`,
+      everyMs: tellMs,
+      send: () => ask(kubeletOf(machine), tellMs, 'exhaust', { resources }),
+      isDone: outcome => resources.length === 0 && isHeard(outcome)
+    }
+  }
+
+  #shutdownNotice(machine: string): Notice {
+    const { clusterMs, turnOff } = this.#around
+    const graces = this.#conditions.shuttingDown[machine]
+    const isDown = (): boolean => this.#conditions.parts[kubeletOf(machine)]?.isDown === true
+    const untilMs = clusterMs() + secondsOf(graces ?? []) * 1000 + marginMs
+    function* send(): Flow<Outcome<boolean>> {
+      // A kubelet that is about to be killed must not hear that its node stays on.
+      return isDown() ? { ok: true, value: true } : yield* ask(kubeletOf(machine), tellMs, 'shutDown', { graces })
+    }
+    const notice = { key: `shutdown ${machine}`, everyMs: lookMs, send }
+    if (graces === undefined) return { ...notice, isDone: isHeard }
+    return { ...notice, isDone: ended => (ended.ok && ended.value === true) || clusterMs() > untilMs, next: () => turnOff(machine) }
+  }
+
+  *#repeat(notice: Notice): Steps<void> {
+    if (this.#notices.get(notice.key) !== notice) return
+    const isDone = notice.isDone(yield* answerOf(this.#around.perform(notice.send)))
+    this.#around.after(isDone ? 0 : notice.everyMs, () => (isDone ? this.#finish(notice) : this.#repeat(notice)))
+  }
+
+  *#finish(notice: Notice): Steps<void> {
+    if (this.#notices.get(notice.key) !== notice) return
+    this.#notices.delete(notice.key)
+    if (notice.next !== undefined) yield* notice.next()
+  }
+}

@@ -1,0 +1,231 @@
+// Parts: kills actors, threads and machines that run on threads, and keeps them down or paused as the conditions say.
+//
+// Guarantee: what it says was done has been done, and an act that cannot have its effect on a target is rejected. One exception: an actor
+// that shares a paused thread is killed when that thread continues.
+
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { machineOf } from '../../runtime/actor/index.js'
+import { formatDuration } from '../../runtime/std/index.js'
+import { mainThread, type Part, powerLost } from '../../runtime/threads/index.js'
+import {
+  type Act,
+  type Conditions,
+  downMsOf,
+  hasEffect,
+  needsRunning,
+  noConditions,
+  noPauses,
+  type PartConditions,
+  type PartInfo,
+  pausesOf,
+  supervisorOrders
+} from '../index.js'
+import { type Cast, placeOf, type Target, Targets } from './targets.js'
+
+type Kill = Extract<Act, { readonly act: 'kill' }>
+
+/** So long a fault waits for a target that is between two lives. */
+const startMsMax = 3_000
+const lookMs = 10
+
+export class Parts {
+  readonly targets: Targets
+  readonly #cast: Cast
+  #conditions = noConditions()
+  #told: PartConditions = {} // What the supervisors were last told.
+  #pauses = noPauses
+
+  constructor(cast: Cast) {
+    this.#cast = cast
+    this.targets = new Targets(cast)
+  }
+
+  /** What is to stay down. */
+  get held(): readonly Part[] {
+    return this.targets.parts().filter(({ address }) => this.isHeld(address))
+  }
+
+  isHeld(address: string): boolean {
+    return this.#conditions.parts[address]?.isDown === true
+  }
+
+  /** Whether that actor is paused alone. Its thread knows whether that is. */
+  isPaused(address: string): boolean {
+    return this.#pauses.actors.has(address)
+  }
+
+  /** An actor that died while it was paused counts as paused: its restart waits for the end of the pause. */
+  stateOf(address: string): PartInfo['state'] {
+    const { where } = this.#cast.runtime
+    if (where.threadOf(address) !== undefined) return this.isPaused(address) || where.of(address)?.paused === true ? 'paused' : 'running'
+    if (this.isHeld(address)) return 'down'
+    if (!where.hasStarted(address)) return 'not started'
+    return this.#conditions.parts[address]?.isPaused === true ? 'paused' : 'down'
+  }
+
+  // Conditions -----------------------------------------------------------------------------------------
+
+  /** Calls may overlap, so each step reads the latest conditions. */
+  async impose(conditions: Conditions): Promise<void> {
+    const isPowerChanged = String(conditions.unpowered) !== String(this.#conditions.unpowered)
+    const isIdle = Object.keys({ ...this.#told, ...conditions.parts }).length === 0
+    this.#conditions = conditions
+    // An actor without power keeps its place until it is killed, and cannot be started before that.
+    this.#tellSupervisors({ ...this.#told, ...conditions.parts })
+    await this.#restorePower()
+    if (isIdle) return
+    if (isPowerChanged) await this.#cast.silenced?.(this.#conditions.unpowered)
+    this.#tellSupervisors(this.#conditions.parts)
+    await nextTurn() // Supervisors take their turn, so what they start has its place.
+    await this.#setPauses()
+  }
+
+  /** What has no power is killed: it must not wake up to stop in good order. */
+  stop(): void {
+    this.#conditions = noConditions()
+    void this.#restorePower()
+  }
+
+  #tellSupervisors(parts: PartConditions): void {
+    for (const { machine, type, body } of supervisorOrders(this.#told, parts)) this.tellSupervisor(machine, type, body)
+    this.#told = parts
+  }
+
+  tellSupervisor(machine: string, type: string, body: unknown): void {
+    const { runtime, supervisorOf } = this.#cast
+    runtime.deliver({ kind: 'tell', from: 'root/control', to: supervisorOf(machine), life: 0, id: 0, type, body, count: 0, stamp: 0 })
+  }
+
+  /** Kills the silent actors whose power is back. Only then do the others learn of their death. */
+  async #restorePower(): Promise<void> {
+    const { where } = this.#cast.runtime
+    const back = where.parts.filter(part => where.isSilent(part.address) && !hasEffect(this.#conditions.parts, placeOf(part), 'hasNoPower'))
+    const isWhole = ({ thread }: Part): boolean => this.#hasNoPower(thread)
+    const threads = [...new Set(back.filter(isWhole).map(({ thread }) => thread))]
+    const actors = back.filter(part => !isWhole(part)).map(({ address }) => address)
+    await this.#end(threads, actors, powerLost)
+  }
+
+  #hasNoPower(thread: string): boolean {
+    const { where } = this.#cast.runtime
+    const handle = where.named(thread)
+    return handle !== undefined && where.hasNoPower(handle)
+  }
+
+  /** It pauses before it resumes: what changes from one kind of pause to the other must not run in between. */
+  async #setPauses(): Promise<void> {
+    const { runtime } = this.#cast
+    const { where } = runtime
+    const before = this.#pauses
+    const { threads, actors } = pausesOf(this.#conditions.parts, this.targets.parts().map(placeOf))
+    this.#pauses = { threads, actors }
+    const pauseActor = (actor: string): Promise<void> =>
+      this.#onceStarted(actor, async () => !this.isPaused(actor) || where.isSilent(actor) || (await runtime.pauseActor(actor)))
+    const pausing = [
+      ...[...actors].filter(actor => !before.actors.has(actor)).map(pauseActor),
+      ...[...threads].filter(thread => where.named(thread)?.paused === false).map(thread => runtime.pauseThread(thread))
+    ]
+    const resuming = [...before.actors].filter(actor => !actors.has(actor)).map(actor => runtime.resumeActor(actor))
+    for (const thread of before.threads) if (!threads.has(thread)) runtime.resumeThread(thread)
+    await Promise.all([...pausing, ...resuming])
+  }
+
+  // Acts -----------------------------------------------------------------------------------------------
+
+  /** Throws if that kill cannot have its effect. `isComing`: the target will be started first. */
+  async checkKill(act: Kill, isComing: boolean): Promise<void> {
+    const lasts = !needsRunning(act)
+    if (!lasts && !isComing) await this.#checkRunning(act.target)
+    const { name, parts, kept } = this.#reachable(act.target)
+    if (parts.some(({ thread }) => thread === mainThread))
+      throw new Error(`${name} keeps the others alive and cannot be killed: name a machine or one of its parts`)
+    if (act.power && !kept.some(part => this.targets.isComponent(part)))
+      throw new Error(`${name} has no power of its own: \`kabuki chaos kill ${machineOf(name)} --power\` cuts that of its machine`)
+    if (lasts && kept.length === 0)
+      throw new Error(
+        `the container ${name} cannot be kept down, since its kubelet starts another: name ${parts[0]?.parent ?? `${machineOf(name)}/containers`} instead`
+      )
+  }
+
+  /** Throws if that target cannot be paused. */
+  async checkPause(target: string): Promise<void> {
+    const { kind, name, parts } = this.#reachable(target)
+    const [part] = parts
+    if (kind !== 'actor' || part === undefined) return
+    if (part.thread === mainThread && part.actor !== 'supervisor') throw new Error(`${name} carries out commands and cannot be paused`)
+    if (part.actor !== 'container') return
+    const report = await this.#cast.runtime.where.of(name)?.report()
+    if (report?.actors.some(({ address }) => address === `${name}:shell` || address === `${name}:program`) === true)
+      throw new Error(
+        `the shell or program of ${name} cannot be paused alone: \`kabuki chaos pause ${part.thread}\` pauses all of its node`
+      )
+  }
+
+  /** Waits, for a few seconds at most, until a target that is between two lives runs again. */
+  async untilRestarted(name: string): Promise<void> {
+    const isRestarting = (): boolean => {
+      const { parts } = this.targets.named(name)
+      const states = parts.map(({ address }) => this.stateOf(address))
+      if (states.includes('running') || states.includes('paused')) return false
+      return states.includes('down') && !parts.some(part => hasEffect(this.#told, placeOf(part), 'isDown'))
+    }
+    for (const untilMs = performance.now() + startMsMax; isRestarting() && performance.now() < untilMs; ) await sleep(lookMs)
+  }
+
+  /** Returns what was done, in words. What has no power stays silent. */
+  async kill(act: Kill): Promise<string> {
+    const { runtime } = this.#cast
+    const target = this.targets.named(act.target)
+    const threads = target.threads.filter(thread => !this.#hasNoPower(thread))
+    const actors = target.actors.filter(actor => !runtime.where.isSilent(actor))
+    if (act.power) await runtime.outages.begin(threads, actors)
+    else await this.#end(threads, actors, 'killed')
+    const lost = act.power ? `, ${await runtime.cutPower(target.parts.map(({ address }) => address))} unsaved bytes lost` : ''
+    return `killed ${target.kind} ${target.name}${lost}; ${this.#returnOf(target, act)}`
+  }
+
+  #returnOf({ name, kept }: Target, act: Kill): string {
+    const downMs = downMsOf(act)
+    if (act.stayDown) return `it stays down until \`kabuki chaos resume ${name}\``
+    if (downMs !== undefined) return `it comes back in ${formatDuration(downMs)}`
+    if (kept.length === 0) return 'its kubelet restarts it if its pod asks for that'
+    const isPaused = kept.some(({ address }) => this.#conditions.parts[address]?.isPaused === true)
+    return isPaused ? 'what is paused restarts when its pause ends' : 'its supervisor restarts it'
+  }
+
+  /** A thread that is paused does nothing to one of its containers. */
+  #reachable(name: string): Target {
+    const target = this.targets.named(name)
+    if (name === mainThread) throw new Error(`${name} is the thread that breaks and mends the others: name one of them`)
+    const thread = this.#cast.runtime.where.threadOf(name)
+    if (target.kind === 'actor' && target.kept.length === 0 && thread !== undefined && this.#pauses.threads.has(thread))
+      throw new Error(`${name} is in the paused thread ${thread}: \`kabuki chaos resume ${thread}\` first`)
+    return target
+  }
+
+  async #checkRunning(name: string): Promise<void> {
+    await this.untilRestarted(name)
+    const { parts } = this.targets.named(name)
+    if (parts.some(({ address }) => ['running', 'paused'].includes(this.stateOf(address)))) return
+    if (parts.some(({ address }) => this.isHeld(address)))
+      throw new Error(`${name} is down already: \`kabuki chaos resume ${name}\` starts it`)
+    throw new Error(`${name} does not run: \`kabuki status --all\` shows what does`)
+  }
+
+  async #end(threads: readonly string[], actors: readonly string[], reason: string): Promise<void> {
+    const { runtime } = this.#cast
+    await Promise.all([
+      ...actors.map(actor => this.#onceStarted(actor, () => runtime.killActor(actor, reason))),
+      ...threads.map(thread => runtime.killThread(thread, reason))
+    ])
+  }
+
+  /** An actor has its place before its code is loaded. */
+  async #onceStarted(actor: string, attempt: () => Promise<boolean>): Promise<void> {
+    const untilMs = performance.now() + startMsMax
+    const { where } = this.#cast.runtime
+    const life = where.restartsOf(actor)
+    const isComing = (): boolean => where.of(actor) !== undefined && where.restartsOf(actor) === life && performance.now() < untilMs
+    while (isComing() && !(await attempt())) await sleep(lookMs)
+  }
+}

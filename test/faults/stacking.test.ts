@@ -1,0 +1,110 @@
+// Faults stack: after each drawn fault, heal or restart, the effects on both hosts are those of a simple model.
+//
+// The effects are what probes answer, and not what the injector lists. `SEED=7` runs one seed; KABUKI_LONG runs many more.
+
+import t from 'tap'
+import { bundle } from '../runtime/threads/bundle.js'
+import { type Host, simulatedHost, threadsHost } from './stacking/hosts.js'
+import { hourMs, Model, stepMs } from './stacking/model.js'
+
+const isLong = process.env.KABUKI_LONG !== undefined
+const seedsOf = (count: number): number[] =>
+  process.env.SEED === undefined ? Array.from({ length: count }, (_, at) => at + 1) : [Number(process.env.SEED)]
+
+/** What must not answer is given this long. What must answer is asked again and again, up to the bound. */
+const silenceMs = 100
+const attemptMs = 2_000
+const boundMs = 60_000
+/** A kill without a time keeps a machine down for a second at most. */
+const restartMs = 2_000
+const simulatedTrips = 7
+
+/** Returns how the effects differ from the model's. */
+async function differences(host: Host, model: Model): Promise<string[]> {
+  const answerOf = async (address: string, type: string, body?: unknown, isFinal = (_: unknown) => true) => {
+    for (const untilMs = host.nowMs() + boundMs; host.nowMs() < untilMs; await host.sleep(10)) {
+      const beganMs = host.nowMs()
+      const answer = await host.ask(address, attemptMs, type, body)
+      if (answer.ok && isFinal(answer.value)) return { value: answer.value, tookMs: host.nowMs() - beganMs }
+    }
+    return undefined
+  }
+  const ofActor = async (address: string): Promise<string | undefined> => {
+    if (!model.works(address)) return (await host.ask(address, silenceMs, 'time')).ok ? `${address} works` : undefined
+    const time = await answerOf(address, 'time')
+    if (time === undefined) return `${address} does not work`
+    const hours = Math.round((Number(time.value) - host.nowMs()) / hourMs)
+    if (hours * hourMs !== model.offsetMs(address)) return `the clock of ${address} is off by ${hours} h`
+    const wrote = (await answerOf(address, 'write'))?.value
+    return wrote === model.canWrite(address) ? undefined : `a write of ${address} came to ${wrote}`
+  }
+  const ofLink = async (one: string, other: string): Promise<string | undefined> => {
+    const leastMs = model.roundTripMs(one, other)
+    if (leastMs === undefined) {
+      const answer = await host.ask(one, silenceMs, 'reach', other)
+      return answer.ok && answer.value === true ? `${one} reaches ${other}` : undefined
+    }
+    const timesMs: number[] = []
+    while (timesMs.length < (host.isSimulated ? simulatedTrips : 1)) {
+      const answer = await answerOf(one, 'reach', other, value => value === true)
+      if (answer === undefined) return `${one} does not reach ${other}`
+      timesMs.push(answer.tookMs)
+    }
+    const tookMs = Math.min(...timesMs)
+    // A busy machine can make a real trip slower, but never faster. A simulated delay varies around its mean.
+    const isRight = host.isSimulated ? tookMs >= 0.4 * leastMs && tookMs <= 1.2 * leastMs + 5 : tookMs >= 0.9 * leastMs
+    return isRight ? undefined : `${one} reaches ${other} in ${tookMs} ms, and not in ${leastMs}`
+  }
+  const addresses = host.actors.map(({ address }) => address)
+  const looks = [
+    ...addresses.map(address => () => ofActor(address)),
+    ...[
+      ['a/one', 'b/one'],
+      ['b/two', 'c/one'],
+      ['c/one', 'a/two']
+    ].map(
+      ([one = '', other = '']) =>
+        () =>
+          ofLink(one, other)
+    )
+  ]
+  const found: (string | undefined)[] = []
+  // A world runs only while it is asked, so its looks take turns.
+  if (host.isSimulated) for (const look of looks) found.push(await look())
+  else found.push(...(await Promise.all(looks.map(look => look()))))
+  return found.filter(one => one !== undefined)
+}
+
+/** Returns the commands so far and the first wrong effects, or nothing. */
+async function play(host: Host, seed: number, steps: number): Promise<string[]> {
+  const model = new Model(host.actors, seed)
+  const commands: string[] = []
+  try {
+    for (let step = 0; step <= steps; step++) {
+      await host.passUntil(step * stepMs)
+      if (step > 0) {
+        const command = model.next()
+        commands.push(JSON.stringify(command))
+        await host.sleep(host.isSimulated ? 100 : 0)
+        await host.inject(command)
+      }
+      await host.passUntil(step * stepMs + restartMs)
+      const wrong = await differences(host, model)
+      if (wrong.length > 0) return [...commands, ...wrong]
+    }
+    return []
+  } catch (error) {
+    return [...commands, String(error)]
+  } finally {
+    await host.stop()
+  }
+}
+
+t.test('in the simulator', { timeout: 600_000 }, async t => {
+  for (const seed of seedsOf(isLong ? 1_000 : 30)) t.strictSame(await play(simulatedHost(seed), seed, 40), [], `seed ${seed}`)
+})
+
+t.test('on threads', { timeout: 3_600_000 }, async t => {
+  const bundled = await bundle('../../faults/stacking/roster.js')
+  for (const seed of seedsOf(isLong ? 20 : 1)) t.strictSame(await play(await threadsHost(bundled), seed, 40), [], `seed ${seed}`)
+})

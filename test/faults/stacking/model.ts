@@ -1,0 +1,155 @@
+// Model: draws overlapping faults, heals and restarts from a seed, and says which effects they must have.
+//
+// It is a plain list of causes and shares no code with lib/faults: an effect is there while any cause of it is in the list.
+
+import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
+
+export interface Placed {
+  readonly address: string
+  readonly thread: string
+}
+
+/** Each step begins at a multiple of this time. A fault with a time ends shortly before a later step. */
+export const stepMs = 120_000
+export const hourMs = 3_600_000
+
+interface Cause {
+  readonly id: string
+  readonly untilStep: number
+  readonly effect: 'down' | 'paused' | 'cut' | 'delay' | 'offset' | 'unwritable'
+  /** An address, a way such as `a>b`, or a machine. */
+  readonly on: string
+  readonly amount: number
+}
+
+const machineOf = (address: string): string => address.split('/')[0] as string
+const isHold = ({ effect }: Cause): boolean => effect === 'down' || effect === 'paused'
+
+export class Model {
+  readonly #actors: readonly Placed[]
+  readonly #machines: readonly string[]
+  readonly #random: Random
+  #causes: Cause[] = []
+  #step = 0
+
+  constructor(actors: readonly Placed[], seed: number) {
+    this.#actors = actors
+    this.#machines = [...new Set(actors.map(({ address }) => machineOf(address)))]
+    this.#random = seededRandom(seed)
+  }
+
+  works(address: string): boolean {
+    return this.#sum('down', address) + this.#sum('paused', address) === 0
+  }
+
+  /** How long a round trip takes at least. Undefined: it never completes. */
+  roundTripMs(one: string, other: string): number | undefined {
+    const ways = [`${machineOf(one)}>${machineOf(other)}`, `${machineOf(other)}>${machineOf(one)}`]
+    if (!this.works(one) || !this.works(other) || ways.some(way => this.#sum('cut', way) > 0)) return undefined
+    return ways.reduce((sum, way) => sum + this.#sum('delay', way), 0)
+  }
+
+  offsetMs(address: string): number {
+    return this.#sum('offset', machineOf(address))
+  }
+
+  canWrite(address: string): boolean {
+    return this.#sum('unwritable', machineOf(address)) === 0
+  }
+
+  /** Draws the next command, and takes its effects into account. */
+  next(): object {
+    this.#step++
+    this.#causes = this.#causes.filter(({ untilStep }) => untilStep > this.#step)
+    const chance = this.#random()
+    return (chance < 0.15 ? this.#restart() : chance < 0.4 ? this.#ending() : undefined) ?? this.#fault()
+  }
+
+  #fault(): object {
+    const id = `f${this.#step}`
+    const steps = this.#pick([1, 1, 2, 4, undefined])
+    const add = (effect: Cause['effect'], places: readonly string[], amount = 1): void => {
+      for (const on of places) this.#causes.push({ id, untilStep: this.#step + (steps ?? Number.POSITIVE_INFINITY), effect, on, amount })
+    }
+    const common = { id, ...(steps !== undefined && { forMs: steps * stepMs - 1_000 }) }
+    const action = this.#pick(['kill', 'kill', 'pause', 'pause', 'cut', 'lose', 'slow', 'skew', 'jump', 'fill-disk', 'fail-disk'])
+    if (action === 'kill' || action === 'pause') {
+      const target = this.#part()
+      add(action === 'kill' ? 'down' : 'paused', this.#within(target))
+      const options = action === 'kill' ? { stayDown: steps === undefined, power: this.#random() < 0.4 } : {}
+      return { ...common, action, targets: [target], ...options }
+    }
+    if (action === 'cut' || action === 'lose' || action === 'slow') {
+      const [targets, oneWay, delayMs] = [this.#ends(), this.#random() < 0.3, this.#pick([20, 40])]
+      add(action === 'slow' ? 'delay' : 'cut', this.#ways(targets, oneWay), action === 'slow' ? delayMs : 1)
+      return { ...common, action, targets, oneWay, ...(action === 'slow' && { delayMs }), ...(action === 'lose' && { share: 1 }) }
+    }
+    const machine = this.#pick(this.#machines)
+    if (action === 'skew' || action === 'jump') {
+      const byMs = this.#pick(action === 'skew' ? [-2, 1, 4] : [1, 2]) * hourMs
+      add('offset', [machine], byMs)
+      return { ...common, action, targets: [machine], byMs }
+    }
+    add('unwritable', [machine])
+    return { ...common, action, targets: [machine] }
+  }
+
+  /** A restart ends no fault. It is rejected for what is down, so none is drawn then. */
+  #restart(): object | undefined {
+    const target = this.#part()
+    if (this.#within(target).every(address => this.#sum('down', address) > 0)) return undefined
+    return { action: 'kill', targets: [target], power: this.#random() < 0.3 }
+  }
+
+  #ending(): object | undefined {
+    const end = (command: object, isEnded: (cause: Cause) => boolean): object => {
+      this.#causes = this.#causes.filter(cause => !isEnded(cause))
+      return command
+    }
+    const how = this.#pick(['id', 'id', 'id', 'resume', 'resume', 'heal', 'heal', 'everything'])
+    if (this.#causes.length === 0) return undefined
+    if (how === 'id') {
+      const { id } = this.#pick(this.#causes)
+      return end({ action: 'heal', targets: [id] }, cause => cause.id === id)
+    }
+    if (how === 'resume') {
+      const target = this.#part()
+      return end({ action: 'resume', targets: [target] }, cause => isHold(cause) && this.#within(target).includes(cause.on))
+    }
+    if (how === 'heal') {
+      const targets = this.#ends()
+      const places = [...this.#ways(targets, false), ...(targets.length === 1 ? targets : [])]
+      return end({ action: 'heal', targets }, ({ on }) => places.includes(on))
+    }
+    const what = this.#pick(['resume', 'heal', 'all'])
+    if (what === 'all') return end({ action: 'heal', all: true }, () => true)
+    return end({ action: what }, cause => isHold(cause) === (what === 'resume'))
+  }
+
+  #part(): string {
+    const { address, thread } = this.#pick(this.#actors)
+    return this.#pick([address, thread, machineOf(address)])
+  }
+
+  #within(name: string): string[] {
+    return this.#actors.filter(({ address, thread }) => [address, thread, machineOf(address)].includes(name)).map(({ address }) => address)
+  }
+
+  #ends(): string[] {
+    const one = this.#pick(this.#machines)
+    return this.#random() < 0.5 ? [one] : [one, this.#pick(this.#machines.filter(name => name !== one))]
+  }
+
+  #ways([one, other]: readonly string[], isOneWay: boolean): string[] {
+    const others = this.#machines.filter(name => name !== one && (other ?? name) === name)
+    return others.flatMap(name => (isOneWay ? [`${one}>${name}`] : [`${one}>${name}`, `${name}>${one}`]))
+  }
+
+  #sum(effect: Cause['effect'], on: string): number {
+    return this.#causes.reduce((sum, cause) => sum + (cause.effect === effect && cause.on === on ? cause.amount : 0), 0)
+  }
+
+  #pick<T>(choices: readonly T[]): T {
+    return choices[integerBelow(this.#random, choices.length)] as T
+  }
+}
