@@ -113,7 +113,10 @@ program
   .description('run your own actors on real threads, and judge them as `kabuki sim` does')
   .argument('<file>', 'TypeScript or JavaScript that exports a system of kabuki/actors', filePath)
   .option('--for <duration>', 'how long it runs before everything is healed; default: the system’s forMs', duration(10 * 60_000, 1))
-  .option('--faults <names>', 'all: what the seed draws; none; or kinds, with commas between; default: none, and all with --seed')
+  .option(
+    '--faults <names>',
+    'all: what the seed draws; none; or faults of `kabuki chaos`, such as kill,cut; default: none, and all with --seed'
+  )
   .option('--seed <n>', 'draws the faults, as in `kabuki sim`; default: 1', count(0, 2 ** 32 - 1))
   .option('--trace <file>', 'write what happens to that file, for the page to open; .gz: compressed', filePath)
   .addOption(output())

@@ -10,6 +10,7 @@ export { type FaultEvent, type Injected, Injector } from './injector.js'
 export type { Aimed, FaultKind, Takes } from './kind.js'
 export { downMsOf } from './kinds/kill.js'
 export { KubeletConditions } from './kubelet-conditions.js'
+export { catalogueNamesOf, powerLossName, readFaultNames } from './names.js'
 export { camelCase, defaultOf, type FaultOption, formatOption, readOption } from './options.js'
 export {
   addEffect,

@@ -3,7 +3,7 @@
 // Guarantee: a shorter run, or one with fewer strikes, has the strikes that are left as they were, so shrinking only takes away.
 // Each seed uses some kinds of fault and not the others (swarm testing: Groce et al., 2012).
 
-import { type Fault, type FaultName, kindNamed, kindOf } from '../faults/index.js'
+import { type Fault, type FaultName, kindNamed, kindOf, powerLossName, readFaultNames } from '../faults/index.js'
 import { integerBelow, type Random, seededRandom } from '../runtime/std/index.js'
 import type { System } from './door/index.js'
 import type { LoadedSystem, SystemMachine } from './loaded-system.js'
@@ -54,31 +54,28 @@ const seedMask = 0x5bd1e995 // The world draws from the seed itself.
 /** Why that action of the catalogue cannot be done to a system; undefined if it can. */
 export function faultRefusal(action: string): string | undefined {
   if (Object.hasOwn(drawn, action) || action === 'heal' || action === 'resume') return undefined
-  const why =
-    action === 'skew'
-      ? 'skew sets the time of day, which these actors do not have'
-      : kindNamed(action) === undefined
-        ? `there is no fault ${JSON.stringify(action)}`
-        : `${action} needs Kubernetes`
+  const why = kindNamed(action) === undefined ? `there is no fault ${JSON.stringify(action)}` : whyNot(action)
   return `${why}. A system of actors takes ${faultNames.join(', ')}`
+}
+
+function whyNot(name: string): string {
+  if (name === 'skew') return 'skew sets the time of day, which these actors do not have'
+  return kindNamed(name) === undefined ? `${name} is not drawn for a system of actors` : `${name} needs Kubernetes`
 }
 
 /** Reads `--faults`. Undefined: those of the system. */
 export function faultsOf(text: string): readonly string[] | undefined {
   if (text === 'all') return undefined
-  const names = text === 'none' ? [] : text.split(',').map(name => name.trim())
-  const other = names.find(name => !Object.hasOwn(drawn, name))
-  if (other !== undefined) throw new Error(`--faults: ${faultRefusal(other) ?? `${other} is no fault, it ends them`}`)
-  return names
+  return text === 'none' ? [] : readFaultNames(text, { own: [...faultNames, powerLossName], whyNot })
 }
 
 /** In the order of time. The last heals everything; the run goes on for `settleMs` after it. */
 export function scheduleOf(system: LoadedSystem, seed: number, options: ScheduleOptions = {}): Strike[] {
   const { forMs = system.forMs, faults = system.faults, strikes: wanted } = options
   const random = seededRandom(seed ^ seedMask)
-  const possible = faultNames.filter(
-    action => faults.includes(action) && (system.machines.length > 1 || kindOf({ action }).takes !== 'link')
-  )
+  const isPowerOnly = faults.includes(powerLossName) && !faults.includes('kill')
+  const isAsked = (action: FaultName): boolean => faults.includes(action) || (action === 'kill' && isPowerOnly)
+  const possible = faultNames.filter(action => isAsked(action) && (system.machines.length > 1 || kindOf({ action }).takes !== 'link'))
   const some = possible.filter(() => random() < 0.5)
   const kinds = some.length > 0 ? some : possible
   const gapMs = pick(random, gapsMs)
@@ -86,15 +83,16 @@ export function scheduleOf(system: LoadedSystem, seed: number, options: Schedule
   for (let number = 1, atMs = forMsMin; kinds.length > 0; number++) {
     atMs += 1 + integerBelow(random, 2 * gapMs)
     if (atMs >= forMs) break
-    const deed = faultOf(random, pick(random, kinds), system.machines)
+    const deed = faultOf(random, pick(random, kinds), system.machines, isPowerOnly)
     if (wanted?.includes(number) !== false) strikes.push({ number, atUs: atMs * 1000, deed })
   }
   return [...strikes, { number: 0, atUs: Math.round(forMs * 1000), deed: { action: 'heal', targets: [], all: true } }]
 }
 
-function faultOf(random: Random, action: FaultName, machines: readonly SystemMachine[]): Fault {
+function faultOf(random: Random, action: FaultName, machines: readonly SystemMachine[], isPowerOnly: boolean): Fault {
   const { takes, draws } = kindOf({ action })
-  const options: { readonly power?: boolean } = pick(random, draws?.options ?? drawn[action as keyof typeof drawn])
+  const choices = action === 'kill' && isPowerOnly ? [{ power: true }] : (draws?.options ?? drawn[action as keyof typeof drawn])
+  const options: { readonly power?: boolean } = pick(random, choices)
   const forMs = 10 * Math.round((lastsMsMin * (lastsMsMax / lastsMsMin) ** random()) / 10)
   const machine = pick(random, machines)
   const fault = { action, targets: [machine.name], ...options, forMs }

@@ -12,7 +12,7 @@ const sim = (...args: string[]): { status: number | null; stdout: string; stderr
 t.test('names that do not exist are refused, with those that do', async t => {
   const fault = sim('--workload', 'kv', '--faults', 'isolate,earthquake')
   t.equal(fault.status, 1)
-  t.match(fault.stderr, /no such fault of workload kv: earthquake\. There are all, none, or any of crashActor, .*, strand/)
+  t.match(fault.stderr, /there is no fault "earthquake"\. Use a list of kill, 'kill --power', pause, cut, .*, strand/)
   const workload = sim('--workload', 'sql')
   t.not(workload.status, 0)
   t.match(workload.stderr, /one of kv, txn, watch, membership, lease, auth, kubernetes, all/)
@@ -27,6 +27,12 @@ t.test('one line is one run', async t => {
   t.equal(resultOf(first).traceHash, resultOf(second).traceHash)
   t.strictSame(resultOf(first).troubles, ['powerLoss', 'isolate'])
   t.equal(resultOf(first).clients, 3)
+})
+
+t.test('the names of the catalogue stand for the forms that a workload draws', async t => {
+  const { status, stdout, stderr } = sim('--workload', 'kv', '--for', '1s', '--faults', 'kill --power,cut', '-o', 'json')
+  t.equal(status, 0, stderr)
+  t.strictSame(JSON.parse(stdout).workloads[0].results[0].troubles, ['powerLoss', 'isolate', 'partition', 'oneWay'])
 })
 
 t.test('many seeds run side by side and are summed up', async t => {
@@ -56,5 +62,5 @@ t.test('a file’s failure is made smaller, and the line that is printed repeats
 t.test('options of workloads, and faults that need Kubernetes, are refused for a file', async t => {
   const file = fileOf(register({ saves: true, faults: [] }))
   t.match(sim(file, '--clients', '2'), { status: 1, stderr: /--clients is for kabuki’s own workloads/ })
-  t.match(sim(file, '--faults', 'cut,shutdown'), { status: 1, stderr: /shutdown needs Kubernetes\. A system of actors takes kill, pause/ })
+  t.match(sim(file, '--faults', 'cut,shutdown'), { status: 1, stderr: /shutdown needs Kubernetes\. Use a list of kill, pause/ })
 })

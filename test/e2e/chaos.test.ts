@@ -4,7 +4,6 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { liveFaultKinds } from '../../lib/proof/live/index.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
 
 const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 0)
@@ -27,7 +26,7 @@ interface Said {
 t.test('wrong use: what is wrong', async t => {
   const { code, stderr } = await runNode([command, 'chaos', 'run', '--faults', 'kill,meteor'])
   t.equal(code, 1)
-  t.match(stderr, new RegExp(`a list of ${liveFaultKinds.join(', ')}`))
+  t.match(stderr, /there is no fault "meteor"\. Use a list of kill, 'kill --power', pause, cut, slow/)
 })
 
 const skip = seconds === 0 && 'set KABUKI_CHAOS_SECONDS, as npm run test:long does'

@@ -1,18 +1,20 @@
 // The options of `kabuki chaos run`.
 
 import { type Command, InvalidArgumentError } from 'commander'
+import { catalogueNamesOf, FaultError, readFaultNames } from '../../../lib/faults/index.js'
 import { liveFaultKinds } from '../../../lib/proof/live/index.js'
 import { type Probe, readProbe } from '../../../lib/proof/probe/index.js'
 import { count, dataDir, filePath, length, output } from '../../arguments.js'
 import type { ExperimentOptions } from './experiment.js'
 import { type ChaosRunOptions, chaosRun } from './run.js'
 
-const faultKinds = (text: string): readonly string[] =>
-  text.split(',').map(name => {
-    const kind = liveFaultKinds.find(one => one === name.trim())
-    if (kind === undefined) throw new InvalidArgumentError(`a list of ${liveFaultKinds.join(', ')}`)
-    return kind
-  })
+function faultKinds(text: string): readonly string[] {
+  try {
+    return readFaultNames(text, { own: liveFaultKinds, whyNot: name => `only \`kabuki sim\` draws ${name}` })
+  } catch (error) {
+    throw error instanceof FaultError ? new InvalidArgumentError(error.message) : error
+  }
+}
 
 const probesMax = 8
 
@@ -34,7 +36,11 @@ export const define = (command: Command): void =>
       probes
     )
     .option('--seed <n>', 'seed of what is drawn by chance; threads interleave as they will', count(0, 2 ** 32 - 1))
-    .option('--faults <list>', `which faults, with commas between: ${liveFaultKinds.join(', ')}; default: all but terminate`, faultKinds)
+    .option(
+      '--faults <list>',
+      `which faults, with commas between: ${catalogueNamesOf(liveFaultKinds).join(', ')}; default: all but terminate`,
+      faultKinds
+    )
     .option('--history <directory>', 'where to keep what clients saw; default: kept only if a promise is broken', filePath)
     .option('--sim', 'play the experiment in the simulator: the same seed gives the same run')
     .option('--junit <file>', 'write the experiment’s report as JUnit XML', filePath)

@@ -19,7 +19,7 @@ export const define = (command: Command): void =>
     .option('--seed <n>', 'the seed, or the first of them', count(0, 2 ** 32 - 1), 1)
     .option('--seeds <n>', 'run that many seeds, side by side; default: 1, or of a file without --seed 1000', count(1, 1_000_000))
     .option('--workload <name>', `what runs: ${workloadNames.join(', ')}`, workload, 'kubernetes' as const)
-    .option('--faults <names>', 'all: what the seed draws; none; or kinds, with commas between', 'all')
+    .option('--faults <names>', "all: what the seed draws; none; or faults of `kabuki chaos`, such as kill,cut or 'kill --power'", 'all')
     .option('--for <duration>', 'how much virtual time a run takes; default: the workload’s', duration())
     .option('--strikes <numbers>', 'of the strikes that fall due only these, with commas between; or none', strikes)
     .option('--clients <n>', 'at most so many clients', count(0, 1000))

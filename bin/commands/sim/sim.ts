@@ -3,6 +3,7 @@
 import { accessSync, constants } from 'node:fs'
 import { cpus } from 'node:os'
 import * as path from 'node:path'
+import { readFaultNames } from '../../../lib/faults/index.js'
 import {
   commandOf,
   isFailing,
@@ -171,11 +172,8 @@ function runOptionsOf(workload: WorkloadName, { faults, for: forMs, strikes, cli
 
 function faultsOf(workload: WorkloadName, text: string): readonly string[] {
   if (text === 'none') return []
-  const { faults } = workloads[workload]
-  const asked = text.split(',').map(name => name.trim())
-  const unknown = asked.filter(name => !faults.includes(name))
-  if (unknown.length === 0) return asked
-  throw new Error(`no such fault of workload ${workload}: ${unknown.join(', ')}. There are all, none, or any of ${faults.join(', ')}`)
+  const whyNot = (name: string): string => `the workload ${workload} cannot draw ${name}`
+  return [...new Set(readFaultNames(text, { own: workloads[workload].faults, whyNot }))]
 }
 
 // What fails -----------------------------------------------------------------------------------------

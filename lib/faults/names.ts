@@ -1,0 +1,85 @@
+// Names: what the names in `--faults` mean, for every command that draws faults.
+//
+// A fault is named as in the catalogue, and power loss as `kill --power`. Each command also has released names for narrower forms of a
+// fault. Any command accepts any of these names, and draws those of its own forms that the name covers.
+
+import { type FaultName, kindNamed } from './catalogue.js'
+import { FaultError } from './fault.js'
+
+/** A fault of the catalogue, perhaps narrowed to one kind of target or one flag. */
+interface Meaning {
+  readonly action: FaultName
+  readonly on?: 'actor' | 'thread' | 'machine' | 'pod' | 'group'
+  readonly flag?: 'power' | 'one-way'
+  /** It hits only this component, or only this kind of machine. */
+  readonly of?: string
+}
+
+export const powerLossName = 'kill --power'
+
+// biome-ignore format: a table
+const forms: readonly (readonly [Meaning, ...names: string[]])[] = [
+  [{ action: 'kill', flag: 'power' }, powerLossName, 'power-off', 'powerLoss'],
+  [{ action: 'kill', on: 'actor' }, 'hold', 'crashActor'],
+  [{ action: 'kill', on: 'thread' }, 'kill-thread', 'crashThread'],
+  [{ action: 'kill', on: 'machine' }, 'kill-machine', 'crashMachine'],
+  [{ action: 'kill', on: 'pod' }, 'kill-pod'],
+  [{ action: 'kill', flag: 'power', of: 'store leader' }, 'powerOffStoreLeader'],
+  [{ action: 'kill', on: 'actor', of: 'store leader' }, 'killStoreLeader'],
+  [{ action: 'kill', on: 'actor', of: 'apiserver' }, 'killApiserver'],
+  [{ action: 'kill', on: 'actor', of: 'scheduler' }, 'killScheduler'],
+  [{ action: 'kill', on: 'actor', of: 'controller manager' }, 'killControllerManager'],
+  [{ action: 'kill', on: 'actor', of: 'controller' }, 'killController'],
+  [{ action: 'kill', on: 'actor', of: 'kubelet' }, 'killKubelet'],
+  [{ action: 'kill', on: 'machine', of: 'worker' }, 'killWorker'],
+  [{ action: 'kill', on: 'machine', of: 'control plane' }, 'killControlMachine'],
+  [{ action: 'pause', on: 'actor' }, 'pauseActor'],
+  [{ action: 'pause', on: 'thread' }, 'pause-thread', 'pauseThread'],
+  [{ action: 'pause', on: 'machine' }, 'pause-machine', 'pauseMachine'],
+  [{ action: 'cut', on: 'machine' }, 'isolate'],
+  [{ action: 'cut', on: 'group' }, 'partition'],
+  [{ action: 'cut', flag: 'one-way' }, 'cut --one-way', 'cut-one-way', 'oneWay'],
+  [{ action: 'slow-disk' }, 'slowDisk'],
+  [{ action: 'fill-disk' }, 'fullDisk'],
+  [{ action: 'fail-disk' }, 'failDisk'],
+  [{ action: 'corrupt-disk' }, 'corrupt']
+]
+
+function meaningOf(name: string): Meaning | undefined {
+  const kind = kindNamed(name)
+  if (kind !== undefined) return kind.mends === true ? undefined : { action: kind.name }
+  return forms.find(([, ...names]) => names.includes(name))?.[0]
+}
+
+const covers = (wide: Meaning, narrow: Meaning | undefined): boolean =>
+  narrow !== undefined && (Object.keys(wide) as (keyof Meaning)[]).every(field => wide[field] === narrow[field])
+
+/** The names to tell a user: those of the catalogue, and the command's own where the catalogue has none. */
+export function catalogueNamesOf(own: readonly string[]): string[] {
+  const names = own.flatMap(name => {
+    const meaning = meaningOf(name)
+    return meaning?.flag === 'power' ? [meaning.action, powerLossName] : [meaning?.action ?? name]
+  })
+  return [...new Set(names)]
+}
+
+export interface Drawer {
+  /** The names of the forms that it draws. Each of them keeps its meaning. */
+  readonly own: readonly string[]
+  /** Says why it cannot draw a fault that exists. */
+  whyNot(name: string): string
+}
+
+/** Reads a list with commas between, as names of the drawer's own forms. Throws a FaultError that says what the drawer accepts. */
+export function readFaultNames(text: string, { own, whyNot }: Drawer): string[] {
+  return text.split(',').flatMap(given => {
+    const name = given.trim().replace(/\s+/g, ' ')
+    if (own.includes(name)) return [name]
+    const meaning = meaningOf(name)
+    const found = meaning === undefined ? [] : own.filter(one => covers(meaning, meaningOf(one)))
+    if (found.length > 0) return found
+    const ends = kindNamed(name) === undefined ? `there is no fault ${JSON.stringify(name)}` : `${name} is no fault, it ends them`
+    const choices = catalogueNamesOf(own).map(one => (one.includes(' ') ? `'${one}'` : one))
+    throw new FaultError(`${meaning === undefined ? ends : whyNot(name)}. Use a list of ${choices.join(', ')}`)
+  })
+}

@@ -1,0 +1,36 @@
+// Names: every command that draws faults accepts the names of the catalogue, and the names that any of them has released.
+
+import t from 'tap'
+import { catalogue, catalogueNamesOf, readFaultNames } from '../../lib/faults/index.js'
+import { workloads } from '../../lib/proof/chaos/index.js'
+import { liveFaultKinds } from '../../lib/proof/live/index.js'
+import { faultsOf } from '../../lib/system/index.js'
+
+const read = (text: string, own: readonly string[]): string[] => readFaultNames(text, { own, whyNot: name => `not ${name}` })
+const drawers = [liveFaultKinds, ...Object.values(workloads).map(({ faults }) => faults)]
+
+t.test('a released name keeps its meaning, so its seeds draw the same', async t => {
+  for (const own of drawers) t.strictSame(read(own.join(','), own), own)
+})
+
+t.test('each form that a command draws is covered by a name of the catalogue', async t => {
+  const known = [...catalogue.map(({ name }) => name), 'kill --power']
+  const others = new Set(drawers.flatMap(catalogueNamesOf).filter(name => !known.includes(name)))
+  t.strictSame([...others], ['clock-jump', 'clock-drift', 'loseFiles', 'strand'], 'the catalogue has no such faults')
+  for (const own of drawers.slice(1)) t.strictSame(new Set(read(catalogueNamesOf(own).join(','), own)), new Set(own))
+})
+
+t.test('each name of power loss means power loss in each command', async t => {
+  for (const name of ['kill --power', 'power-off', 'powerLoss']) {
+    t.strictSame(read(name, liveFaultKinds), ['power-off'])
+    t.strictSame(read(name, workloads.kv.faults), ['powerLoss'])
+    t.strictSame(read(name, workloads.kubernetes.faults), ['powerOffStoreLeader'])
+    t.strictSame(faultsOf(name), ['kill --power'])
+  }
+})
+
+t.test('what a command cannot draw is rejected, with what it can', async t => {
+  t.throws(() => read('cut,exhaust', workloads.kv.faults), /^not exhaust\. Use a list of kill, /)
+  t.throws(() => read('heal', liveFaultKinds), /^heal is no fault, it ends them/)
+  t.throws(() => read('constructor', liveFaultKinds), /^there is no fault "constructor"/)
+})
