@@ -33,6 +33,7 @@ interface HttpEvents {
   listening(event: Listening): void
   drained(event: Draining): void
   settled(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
+  run(action: () => void): void
 }
 interface Listening {
   readonly later: Later<{ readonly port: number }>
@@ -49,6 +50,8 @@ interface State {
   readonly exchanges: Map<number, Exchange>
 }
 
+type StreamHandlers = Pick<Actor<HttpProtocol, undefined, State>['on'], keyof HttpStreamsProtocol>
+
 /** Without services it knows no other servers, and relays nothing. */
 export const http =
   (services?: PortServices): PortFactory =>
@@ -56,7 +59,6 @@ export const http =
     const network = services && new Network(services)
     let idLast = 0
     const exchanges = new Map<number, Exchange>()
-    const streams = httpStreams(network, machineOf(owner), exchanges, settled => post('settled', settled))
     const events: ListenerEvents = {
       nameOf: (address: string) => network?.addresses.nameOf(address) ?? address,
       secured: (socket, commonName) => network?.accept(socket, commonName, machineOf(owner)),
@@ -108,7 +110,8 @@ export const http =
         gone(ctx, state, { id, answered }) {
           if (state.exchanges.delete(id) && !answered) ctx.tell(state.owner, 'httpClosed', { id })
         },
-        ...(streams as Pick<Actor<HttpProtocol, undefined, State>['on'], keyof HttpStreamsProtocol>),
+        ...(httpStreams(network, machineOf(owner), exchanges, post) as StreamHandlers),
+        run: (_ctx, _state, action) => void action(),
         settled: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome),
         listening(ctx, state, { later, outcome }) {
           ctx.answer(later, outcome)

@@ -9,6 +9,7 @@ import type { Exchange } from '../exchange.js'
 import type { Conversation } from './conversation.js'
 import { NamespaceDialler } from './namespace-dialler.js'
 import { relay } from './relay.js'
+import { type InTurn, turnBound } from './turn-bound.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
 import { converse, forward } from './upgrades.js'
 
@@ -21,17 +22,18 @@ const dialTimeoutMs = 5_000
 const conversationsMax = 1_024
 const notThere = (id: number): Refusal => refuse('not found', `no request ${id}`)
 
-/** `settle`: answers what was deferred. */
+/** `post` sends the port a message: `settled` answers what was deferred, and `run` runs an action in the port's turn. */
 export function httpStreams(
   network: Network | undefined,
   machine: string,
   exchanges: ReadonlyMap<number, Exchange>,
-  settle: (settled: { readonly later: Later<unknown>; readonly outcome: unknown }) => void
+  post: (type: 'settled' | 'run', body: unknown) => void
 ): Handlers {
+  const inTurn: InTurn = action => post('run', action)
   const conversations = new Map<number, Conversation>()
   const later = (ctx: Turn, work: Promise<unknown>): unknown => {
     const answer = ctx.defer()
-    void work.catch((error: Error) => refuse('failed', error.message)).then(outcome => settle({ later: answer, outcome }))
+    void work.catch((error: Error) => refuse('failed', error.message)).then(outcome => post('settled', { later: answer, outcome }))
     return answer
   }
   const upgradeOf = (id: number): UpgradeExchange | undefined => {
@@ -75,12 +77,14 @@ export function httpStreams(
     conclude: (_ctx, _, { id, status, text }) => conversations.get(id)?.conclude(status, text),
     forward(ctx, _, to) {
       const exchange = upgradeOf(to.id)
-      return exchange === undefined || network === undefined ? notThere(to.id) : later(ctx, forwardToPod(exchange, to, network, machine))
+      return exchange === undefined || network === undefined
+        ? notThere(to.id)
+        : later(ctx, forwardToPod(exchange, to, network, machine, inTurn))
     }
   }
 }
 
-function forwardToPod(exchange: UpgradeExchange, to: HttpForward, network: Network, machine: string): Promise<void> {
+function forwardToPod(exchange: UpgradeExchange, to: HttpForward, network: Network, machine: string, inTurn: InTurn): Promise<void> {
   const { address, pod, ports, networkNamespace } = to
   const dialler = networkNamespace === undefined ? undefined : new NamespaceDialler(networkNamespace)
   exchange.request.socket.once('close', () => dialler?.close())
@@ -88,7 +92,7 @@ function forwardToPod(exchange: UpgradeExchange, to: HttpForward, network: Netwo
     (dialler?.dial(port, dialTimeoutMs) ?? dialPod(network, machine, { address, port })).catch(error => {
       throw new Error(`failed to connect to localhost:${port}: dial tcp4 127.0.0.1:${port}: ${reasonOf(error)}`)
     })
-  return forward(exchange, { pod, ports, dial })
+  return forward(exchange, { pod, ports, dial: async port => turnBound(await dial(port), inTurn) })
 }
 
 const dialPod = (network: Network, machine: string, at: SocketAddress): Promise<Socket> =>
