@@ -9,6 +9,6 @@ import { removeStale } from './stale.js'
 const startMs = performance.now()
 removeStale(fileURLToPath(new URL('../../', import.meta.url)))
 const made = buildResources() ? 'resources generated' : 'resources are up to date'
-writeDeclarations(fileURLToPath(new URL('../', import.meta.url)))
 await bundle()
+writeDeclarations(fileURLToPath(new URL('../', import.meta.url)))
 console.log(`build: ${made}, bundled (${Math.round(performance.now() - startMs)} ms)`)

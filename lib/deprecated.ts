@@ -26,7 +26,11 @@ export {
   /** @deprecated */ writeFacts,
   /** @deprecated */ writeKubeconfig
 } from './cluster/index.js'
-export { /** @deprecated */ Chaos, /** @deprecated */ type KillOptions } from './faults/threads/index.js'
+export {
+  /** @deprecated */ Chaos,
+  /** @deprecated */ type ChaosOptions,
+  /** @deprecated */ type KillOptions
+} from './faults/threads/index.js'
 export {
   /** @deprecated */ type ControlRequest,
   /** @deprecated */ callControl,

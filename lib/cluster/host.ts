@@ -3,6 +3,7 @@
 import type { KernelRules } from '../containers/pod-network/node/index.js'
 import { AddressTable, addressTableBytes, firewallName, movedName, Network, setFirewall } from '../io/network/index.js'
 import { type Firewall, type MovedListener, noFirewall } from '../io/sockets/index.js'
+import { machineOf } from '../runtime/actor/index.js'
 import {
   linksOf,
   type NetworkFaults,
@@ -14,6 +15,7 @@ import {
   type RuntimeOptions,
   runWorker
 } from '../runtime/threads/index.js'
+import { wipeDisk } from './data-dir.js'
 import { ports } from './ports.js'
 
 export class ClusterRuntime extends Runtime {
@@ -26,6 +28,16 @@ export class ClusterRuntime extends Runtime {
     const workerUrl = new URL('./worker-main.js', import.meta.url)
     return new ClusterRuntime(options, { portsOf, memoryBytes: addressTableBytes, workerUrl }).open()
   }
+
+  // Earlier releases exported this class with these methods.
+  readonly threadsOf = (machine: string): string[] => this.where.threadsOf(machine)
+  readonly actorsIn = (thread: string): string[] => [...(this.where.named(thread)?.actors.keys() ?? [])]
+  readonly hasThread = (name: string): boolean => this.where.named(name) !== undefined
+  readonly restartsOf = (actor: string): number => this.where.restartsOf(actor)
+  readonly wipe = (machine: string): void => wipeDisk(this.dataDir, machine)
+  /** Returns the actors of that machine that share a thread with other machines. */
+  readonly lodgersOf = (machine: string): string[] =>
+    this.where.parts.filter(part => machineOf(part.address) === machine && machineOf(part.thread) !== machine).map(part => part.address)
 
   useKernel(kernel: KernelRules): void {
     this.kernel = kernel

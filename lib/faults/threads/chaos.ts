@@ -3,6 +3,7 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Part } from '../../runtime/threads/index.js'
 import { Injector, type PartInfo } from '../index.js'
+import { type ChaosOptions, castOf } from './chaos-options.js'
 import { ThreadsHost } from './host.js'
 import { runSteps } from './real-steps.js'
 import type { Cast, Targets } from './targets.js'
@@ -25,13 +26,14 @@ export class Chaos {
   readonly #labels = new Map<string, Label | undefined>() // By the id of a fault.
   #count = 0
 
-  constructor(cast: Cast & { /** Is called when a fault has ended. */ readonly released?: () => void }) {
+  constructor(options: (Cast | ChaosOptions) & { /** Is called when a fault has ended. */ readonly released?: () => void }) {
+    const cast = castOf(options)
     this.#runtime = cast.runtime
     this.#host = new ThreadsHost(cast)
     this.#injector = new Injector(this.#host)
     this.targets = this.#host.parts.targets
     this.#injector.listen(({ type, record }) => {
-      if (type === 'ended' && this.#labels.delete(record.id)) setImmediate(() => cast.released?.())
+      if (type === 'ended' && this.#labels.delete(record.id)) setImmediate(() => options.released?.())
     })
   }
 

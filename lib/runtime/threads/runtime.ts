@@ -231,10 +231,12 @@ export class Runtime implements Directory {
     return isPaused
   }
 
-  async resumeActor(address: string): Promise<void> {
+  /** False: no such actor runs. */
+  async resumeActor(address: string): Promise<boolean> {
     const handle = this.where.isSilent(address) ? undefined : this.where.of(address)
     await handle?.unlessPaused(thread => thread.resume(address))
     if (handle !== undefined) this.#archive?.actorPaused(address, false)
+    return handle !== undefined
   }
 
   async stopActor(address: string, reason: string): Promise<void> {

@@ -1,0 +1,89 @@
+// Every type and value that a release exported still compiles, from an ES module and from CommonJS, against the types that the package ships.
+
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+import * as kabuki from '../../lib/index.js'
+import * as actors from '../../lib/system/door/index.js'
+import { run } from './cluster.js'
+
+const checkout = fileURLToPath(new URL('../../../', import.meta.url))
+const modules = { kabuki, 'kabuki/actors': actors }
+
+/** What each release added. A name is never removed from this list. A class is a value and a type; a generic type has its arguments. */
+const releases = [
+  {
+    release: 'fcfb5f8',
+    module: 'kabuki',
+    values: `Chaos ClusterClock Codec Journal NotRunning Runtime callControl canListen claimAddresses claimDataDir controlSocketPath ensurePki
+      freePort noFaults nodeAddress podCidr readFacts resumeClusterMs runWorker scaleMax serveControl serviceCidr syncedBytes undoUnsynced
+      writeFacts writeKubeconfig`,
+    types: `Chaos ChaosOptions ClaimedAddresses ClusterClock ClusterFacts Codec ControlRequest Journal KillOptions NetworkFaults NotRunning Pki
+      RosterModule Runtime RuntimeOptions ThreadReport ThreadStatus`
+  },
+  {
+    release: 'f9b3146d',
+    module: 'kabuki',
+    values: 'ApiError Client certifyServer claimFreePort claimPort holdDataDir launchEnv launchOptions launchText startCluster',
+    types: `ApiError CheckOptions ClaimedPort Client KubernetesObject ListOptions Moment ObjectReference Promised RunningCluster SchedulerPlugin
+      StartOptions Verdict Violation`
+  },
+  {
+    release: '9facf667',
+    module: 'kabuki',
+    values: 'explore markFileOf marksFolder readMark',
+    types: `ChaosParams ExecAnswer ExploreOptions ExploreReport ExploreStep Fault FaultList FaultRecord HistoryEntry HistoryOptions Injected
+      NodeOptions Program ResetOptions RuleHandle RunOptions SettledOptions WatchEvent WatchOptions`
+  },
+  {
+    release: '9facf667',
+    module: 'kabuki/actors',
+    values: 'ask defineController defineSystem doubt record refuse sleep start',
+    types: 'Actor<object> Address<object> Client Context<object> Controller Facts Flow KubernetesObject Outcome<number> Refusal System'
+  }
+] as const
+
+const wordsOf = (text: string): string[] => text.split(/\s+/)
+
+const programOf = ({ module, values, types }: (typeof releases)[number]): string => `import * as it from '${module}'
+  export const values = [${wordsOf(values).map(name => `it.${name}`)}]
+  export type Types = [${wordsOf(types).map(name => `it.${name}`)}]`
+
+/** How programs for the first two releases used the runtime. */
+const earlyProgram = `import { Chaos, type ChaosOptions, Runtime } from 'kabuki'
+  export async function main(): Promise<unknown[]> {
+    const runtime: Runtime = await Runtime.start({ rosterUrl: '' })
+    const options: ChaosOptions = { runtime, machines: ['a'], supervisorOf: name => name, components: new Map([['a/one', 'a/one']]) }
+    const said: string = await new Chaos(options).kill('a', { stayDown: true })
+    const isResumed: boolean = await runtime.resumeActor('a/one')
+    const names: string[] = [...runtime.threadsOf('a'), ...runtime.actorsIn('a/one'), ...runtime.lodgersOf('a')]
+    return [said, isResumed, names, runtime.hasThread('a/one'), runtime.restartsOf('a/one'), runtime.wipe('a')]
+  }`
+
+t.test('a program that uses all of them compiles', async t => {
+  const programs = [...releases.map(programOf), earlyProgram]
+  const files = Object.fromEntries(programs.flatMap((text, at) => ['mts', 'cts'].map(ending => [`program-${at}.${ending}`, text])))
+  const compilerOptions = { module: 'nodenext', lib: ['es2023', 'esnext.disposable'], strict: true, noEmit: true, skipLibCheck: true }
+  // The folder is inside the package, so the package's own name leads to its exports.
+  const folder = t.testdir({
+    ...files,
+    'tsconfig.json': JSON.stringify({ compilerOptions: { ...compilerOptions, types: ['node'] }, files: Object.keys(files) })
+  })
+  t.hasStrict(await run(`${checkout}node_modules/.bin/tsc`, ['-p', folder], {}), { stdout: '', code: 0 })
+})
+
+t.test('every value exists', async t => {
+  for (const { release, module, values } of releases) {
+    const missing = wordsOf(values).filter(name => !(name in modules[module]))
+    t.strictSame(missing, [], `${module} of ${release}`)
+  }
+})
+
+t.test('Chaos takes the options of the first releases', async t => {
+  const runtime = await kabuki.Runtime.start({ rosterUrl: new URL('../../bundle/roster.js', import.meta.url).href })
+  t.teardown(() => runtime.stop())
+  const options: kabuki.ChaosOptions = { runtime, machines: ['a'], supervisorOf: name => name, components: new Map([['a/one', 'a/main']]) }
+  const chaos = new kabuki.Chaos(options)
+  t.teardown(() => chaos.stop())
+  await chaos.kill('a', { stayDown: true })
+  t.ok(chaos.isHeld('a/one'))
+})
