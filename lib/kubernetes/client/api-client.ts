@@ -51,7 +51,7 @@ export interface ListOptions extends CallOptions {
   readonly fieldSelector?: string | undefined
   readonly resourceVersion?: string | undefined
   readonly limit?: number | undefined
-  /** Of large objects the metadata is enough. */
+  /** The metadata is enough. */
   readonly heads?: Heads | undefined
   /** As informers want it (`ApiRequest`). */
   readonly light?: boolean
@@ -191,9 +191,11 @@ export class ApiClient {
     return result
   }
 
-  deleteCollection(resource: Resource, selection: ListOptions, deletion: DeleteOptions = {}): Flow<Result<ApiObject | undefined>> {
-    const { namespace, timeoutMs: _, ...query } = selection
-    return this.#delete(resourcePath(resource, { namespace }) + queryText(query), deletion, selection)
+  /** Returns the objects that it deleted, and with a limit where to go on. Another server may answer with a Status: then the list is empty. */
+  *deleteCollection(resource: Resource, selection: ListOptions, deletion: DeleteOptions = {}): Flow<Result<ApiList<ApiObject>>> {
+    const { namespace, timeoutMs: _, heads: _heads, ...query } = selection
+    const deleted = yield* this.#delete(resourcePath(resource, { namespace }) + queryText(query), deletion, selection)
+    return deleted.ok ? ok({ metadata: {}, items: [], ...deleted.value } as ApiList<ApiObject>) : deleted
   }
 
   /** Puts a pod on a node. `at` may carry the uid, so that another pod of the name is not bound. */

@@ -13,7 +13,7 @@ export interface ApiProtocol {
 export type ApiRef = Ref<ApiProtocol>
 
 /**
- * Of large objects, lists and watches show their `kind`, `apiVersion` and `metadata` only. `tied`: and it is about what ties objects to others: their
+ * Lists and watches may show only an object's `kind`, `apiVersion` and `metadata`. `tied`: and it is about what ties objects to others: their
  * owners, finalizers, and being deleted. A list has only objects that are tied. A watch tells of a change only if it changes these, also when an
  * object is tied no more, and of every deletion.
  */

@@ -19,6 +19,7 @@ export {
 } from './kubelet-protocol.js'
 export { indexers, type Lister } from './object-store.js'
 export { OwnWrites } from './own-writes.js'
+export { forEachPage } from './pages.js'
 export { Recorder, referenceOf } from './recorder.js'
 export { groupResource, type ObjectName, queryText, type Resource, resourcePath, resources } from './resource.js'
 export {

@@ -14,6 +14,7 @@ import type { ApiClient, ClientContext } from './api-client.js'
 import type { ApiRef, Heads } from './api-protocol.js'
 import { BackOff } from './back-off.js'
 import { type Indexer, type Lister, ObjectStore } from './object-store.js'
+import { pageItems } from './pages.js'
 import type { Resource } from './resource.js'
 import { type ApiError, isExpired, statusError } from './result.js'
 import { Sharing } from './sharing.js'
@@ -52,7 +53,6 @@ export interface InformerFailure {
   readonly count: number // Attempts in a row.
 }
 
-const pageItems = 500 // As client-go's pager.
 const retryLimits = { baseMs: 10, maxMs: 1_000 } // client-go: 0.8 to 30 s; here a restarted apiserver is back in tenths of a second.
 const listTimeoutMs = 60_000
 const watchSecondsMin = 300 // A watch lasts 5 to 10 minutes, as client-go asks for, so that watches spread over apiservers again.

@@ -3,4 +3,4 @@
 
 export { podQuality } from './pod-quality.js'
 export { podLimits, podRequests } from './pod-resources.js'
-export { countedKind, countsFor, type Usage, unstated, usageOf } from './quota-usage.js'
+export { countedKind, countsFor, isCountedOnly, type Usage, unstated, usageOf } from './quota-usage.js'

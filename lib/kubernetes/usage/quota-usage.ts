@@ -22,6 +22,11 @@ const ofDeviceClass = '.deviceclass.resource.k8s.io/devices'
 const devicesMax = 32 // Of a claim: what `All` may come to.
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 
+const readKinds = new Set(['pods', 'services', 'persistentvolumeclaims', 'resourceclaims'])
+
+/** Whether quotas only count the objects of that kind, so that their metadata is enough. */
+export const isCountedOnly = ({ plural }: Counted): boolean => !readKinds.has(plural)
+
 /** Everything it takes, whether a quota limits it or not. */
 export function usageOf(kind: Counted, object: ApiObject): Usage {
   const { group, plural } = kind

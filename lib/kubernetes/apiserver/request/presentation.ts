@@ -76,7 +76,7 @@ export class Presentation {
   /** One object as JSON. */
   bytes(entry: Entry, nowMs: number): Uint8Array {
     if (this.#isHeadOf(entry)) return entry.head
-    if (this.#isLight(entry)) return excerptOf(entry.members, this.#only).slice()
+    if (this.#isLight(entry) || (this.isRaw && this.accepted.heads === true)) return excerptOf(entry.members, this.#only).slice()
     return this.isRaw ? entry.bytes : encoder.encode(writeJson(this.value(entry, nowMs)))
   }
 

@@ -62,7 +62,7 @@ export function routeOptionsOf(ingress: Ingress, secrets: ReadonlyMap<string, Se
     cors: say['enable-cors'] === 'true' ? corsOf(say) : undefined,
     allowed: ranges('whitelist-source-range') ?? ranges('allowlist-source-range'),
     denied: ranges('denylist-source-range'),
-    login: say['auth-type'] === 'basic' ? loginOf(say, ingress.metadata.namespace ?? '', secrets) : undefined,
+    login: say['auth-type'] === 'basic' ? loginOf(say, secrets.get(loginSecretOf(ingress))) : undefined,
     cookie: say.affinity === 'cookie' ? cookieOf(say) : undefined,
     bodyBytesMax: bytesOf(say['proxy-body-size']),
     answerMs: seconds > 0 ? seconds * 1000 : undefined,
@@ -100,10 +100,15 @@ const corsOf = (say: Annotations): RouteOptions['cors'] => ({
   maxAgeSeconds: Number(say['cors-max-age'] ?? 1_728_000)
 })
 
+/** Returns the `namespace/name` of the Secret that has the users. */
+export function loginSecretOf(ingress: Ingress): string {
+  const name = annotationsOf(ingress)['auth-secret'] ?? ''
+  return name.includes('/') ? name : `${ingress.metadata.namespace ?? ''}/${name}`
+}
+
 /** In a Secret: a file of htpasswd as `auth`, or with `auth-map` a name and its hash each. */
-function loginOf(say: Annotations, namespace: string, secrets: ReadonlyMap<string, Secret>): RouteOptions['login'] {
-  const name = say['auth-secret'] ?? ''
-  const data = secrets.get(name.includes('/') ? name : `${namespace}/${name}`)?.data ?? {}
+function loginOf(say: Annotations, secret: Secret | undefined): RouteOptions['login'] {
+  const data = secret?.data ?? {}
   const lines =
     say['auth-secret-type'] === 'auth-map'
       ? Object.entries(data).map(([user, hash]) => `${user}:${atob(hash)}`)

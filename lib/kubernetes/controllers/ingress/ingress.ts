@@ -10,6 +10,7 @@ import { addressIn } from '../../network/index.js'
 import { semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
 import { unsupportedAnnotations } from './ingress-annotations.js'
+import { IngressSecrets } from './ingress-secrets.js'
 import { byKey, isServed, routesOf } from './routes.js'
 
 export const ingressController: ControllerDefinition = {
@@ -47,12 +48,12 @@ class IngressController {
     this.#classes = scope.informer({ resource: resources.ingressClasses })
     this.#services = scope.informer({ resource: resources.services })
     this.#slices = scope.informer({ resource: resources.endpointSlices })
-    this.#secrets = scope.informer({ resource: resources.secrets })
+    this.#secrets = new IngressSecrets(scope)
     this.#ingresses.addHandler(handler)
     this.#classes.addHandler(handler)
     this.#services.addHandler(handler)
     this.#slices.addHandler(handler)
-    this.#secrets.addHandler(handler)
+    this.#secrets.informer.addHandler(handler)
   }
 
   *#tell(): Flow<Reconciled> {
@@ -60,13 +61,15 @@ class IngressController {
     const [balancerPrefix] = balancerPrefixes
     if (fabric === undefined || balancerPrefix === undefined) return 'done'
     const ingresses = [...this.#ingresses.store.values()]
+    const secrets = yield* this.#secrets.namedBy(ingresses)
+    if (secrets === undefined) return 'retry'
     const classes = [...this.#classes.store.values()]
     const routes = routesOf({
       ingresses,
       classes,
       services: byKey(this.#services.store.values()),
       slices: this.#slices.store.values(),
-      secrets: byKey(this.#secrets.store.values())
+      secrets
     })
     const address = addressIn(balancerPrefix, 1)
     const answer = yield* ask(fabric, tellMs, 'route', { address, ...routes })

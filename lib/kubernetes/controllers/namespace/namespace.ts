@@ -4,9 +4,9 @@
 // While something remains, only its kinds are looked at again, ever more seldom; all kinds once more when it has gone.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { resources } from '../../client/index.js'
+import { forEachPage, ok, type Result, resources } from '../../client/index.js'
 import type { Namespace } from '../../kinds/index.js'
-import { semanticEqual } from '../../object/index.js'
+import { type ApiObject, semanticEqual } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
 import { type Discovered, discover } from '../discovery.js'
 import { type ContentReport, namespaceConditions, type Remaining } from './namespace-plan.js'
@@ -115,20 +115,30 @@ class NamespaceController {
   /** What remains of a kind, or why it could not be deleted. */
   *#emptyKind(namespace: string, resource: Discovered): Flow<Remaining | string> {
     const { client } = this.#scope
-    const before = yield* client.list(resource, { namespace, heads: true })
+    const before = yield* this.#objectsOf(namespace, resource)
     if (!before.ok) return before.error.code === 404 || before.error.code === 405 ? { resource, objects: [] } : before.error.message
-    if (before.value.items.length === 0) return { resource, objects: [] }
+    if (before.value.length === 0) return { resource, objects: [] }
     const deletion = { propagationPolicy: 'Background' }
     if (resource.verbs.includes('deletecollection')) {
-      const deleted = yield* client.deleteCollection(resource, { namespace }, deletion)
+      const deleted = yield* forEachPage(page => client.deleteCollection(resource, { namespace, heads: true, ...page }, deletion))
       if (!deleted.ok) return deleted.error.message
     } else {
-      for (const { metadata } of before.value.items) {
+      for (const { metadata } of before.value) {
         const deleted = yield* client.delete(resource, metadata, deletion)
         if (!deleted.ok && deleted.error.reason !== 'NotFound') return deleted.error.message
       }
     }
-    const after = yield* client.list(resource, { namespace, heads: true })
-    return after.ok ? { resource, objects: after.value.items } : after.error.message
+    const after = yield* this.#objectsOf(namespace, resource)
+    return after.ok ? { resource, objects: after.value } : after.error.message
+  }
+
+  /** Returns their metadata without the annotations, which may be large. */
+  *#objectsOf(namespace: string, resource: Discovered): Flow<Result<readonly ApiObject[]>> {
+    const objects: ApiObject[] = []
+    const listed = yield* forEachPage(
+      page => this.#scope.client.list(resource, { namespace, heads: true, ...page }),
+      items => objects.push(...items.map(({ metadata: { annotations: _, ...metadata }, ...head }) => ({ ...head, metadata })))
+    )
+    return listed.ok ? ok(objects) : listed
   }
 }

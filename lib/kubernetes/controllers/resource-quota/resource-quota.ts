@@ -4,10 +4,10 @@
 // A kind that cannot be read keeps the count that it had, or has none. All others are counted, and their limits hold.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { groupResource, type Resource, resources } from '../../client/index.js'
+import { forEachPage, groupResource, type Resource, resources } from '../../client/index.js'
 import type { ResourceQuota } from '../../kinds/index.js'
 import { type ApiObject, addQuantities, canonicalQuantity, formatQuantity, quantity } from '../../object/index.js'
-import { countedKind, countsFor, usageOf } from '../../usage/index.js'
+import { countedKind, countsFor, isCountedOnly, usageOf } from '../../usage/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
 import { discover, isInDoubt } from '../discovery.js'
 
@@ -87,17 +87,20 @@ class ResourceQuotaController {
   *#countKind(quota: ResourceQuota, kind: Resource): Flow<Count> {
     const limited = Object.keys(quota.spec.hard ?? {}).filter(name => isOf(name, kind))
     const timeout = kind.group === '' ? {} : { timeoutMs: foreignListTimeoutMs }
-    const list = yield* this.#scope.client.list<ApiObject>(kind, { namespace: quota.metadata.namespace, ...timeout })
-    if (!list.ok) return { used: lastCount(quota, limited), faults: [`${groupResource(kind)}: ${list.error.message}`] }
+    const selection = { namespace: quota.metadata.namespace, heads: isCountedOnly(kind), ...timeout }
     const used = Object.fromEntries(limited.map(name => [name, '0']))
-    for (const object of list.value.items) {
-      if (!countsFor(quota, kind, object)) continue
-      const usage = usageOf(kind, object)
-      for (const name of limited) {
-        const amount = usage.get(name)
-        if (amount !== undefined) used[name] = formatQuantity(addQuantities(quantity(used[name] ?? '0'), amount))
+    const add = (objects: readonly ApiObject[]): void => {
+      for (const object of objects) {
+        if (!countsFor(quota, kind, object)) continue
+        const usage = usageOf(kind, object)
+        for (const name of limited) {
+          const amount = usage.get(name)
+          if (amount !== undefined) used[name] = formatQuantity(addQuantities(quantity(used[name] ?? '0'), amount))
+        }
       }
     }
+    const listed = yield* forEachPage(page => this.#scope.client.list<ApiObject>(kind, { ...selection, ...page }), add)
+    if (!listed.ok) return { used: lastCount(quota, limited), faults: [`${groupResource(kind)}: ${listed.error.message}`] }
     return { used, faults: [] }
   }
 }

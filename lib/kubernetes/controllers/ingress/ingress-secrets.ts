@@ -1,0 +1,42 @@
+// IngressSecrets: the Secrets that Ingresses name. The controller watches only the metadata of Secrets, since the others may take gigabytes.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type Informer, resources } from '../../client/index.js'
+import type { Ingress, Secret } from '../../kinds/index.js'
+import type { ControllerScope } from '../controller.js'
+import { loginSecretOf } from './ingress-annotations.js'
+
+export class IngressSecrets {
+  readonly informer: Informer<Secret>
+  readonly #scope: ControllerScope
+  #known: ReadonlyMap<string, Secret> = new Map()
+
+  constructor(scope: ControllerScope) {
+    this.#scope = scope
+    this.informer = scope.informer({ resource: resources.secrets, metadataOnly: true })
+  }
+
+  /** Returns those that exist, by `namespace/name`, or undefined if one cannot be read. It reads only what has changed. */
+  *namedBy(ingresses: readonly Ingress[]): Flow<ReadonlyMap<string, Secret> | undefined> {
+    const secrets = new Map<string, Secret>()
+    for (const key of new Set(ingresses.flatMap(keysOf))) {
+      const metadata = this.informer.store.get(key)?.metadata
+      if (metadata === undefined) continue
+      let secret = this.#known.get(key)
+      if (secret?.metadata.resourceVersion !== metadata.resourceVersion) {
+        const { namespace, name } = metadata
+        const read = yield* this.#scope.client.list(resources.secrets, { namespace, fieldSelector: `metadata.name=${name}` })
+        if (!read.ok) return undefined
+        secret = read.value.items[0]
+      }
+      if (secret !== undefined) secrets.set(key, secret)
+    }
+    this.#known = secrets
+    return secrets
+  }
+}
+
+const keysOf = (ingress: Ingress): readonly string[] => [
+  ...(ingress.spec.tls ?? []).map(({ secretName }) => `${ingress.metadata.namespace}/${secretName}`),
+  loginSecretOf(ingress)
+]
