@@ -90,7 +90,7 @@ export type StoreArgs = Omit<RecoveryArgs, 'raft'> & {
   /** How often what is left of leases enters the log, so that a new leader does not give all of it again. */
   readonly leaseCheckpointEveryMs?: number
   readonly watchProgressEveryMs?: number
-  /** Of the keyspace, all versions that can be read. */
+  /** How much the store may hold: see lib/store/member/quota.ts. */
   readonly quotaBytes?: number
   /** How often the leader compares the hashes of all members. */
   readonly corruptionCheckEveryMs?: number
@@ -132,6 +132,8 @@ const historyRevisionsMax = 60_000
 const historyRevisionsKept = 20_000
 /** And over so much of values, all but a quarter of it: a few hundred of the largest would fill the thread. */
 const historyBytesMaxDefault = 256 << 20
+/** With a small quota the history may take an eighth as much, but at least this. */
+const historyBytesMin = 16 << 20
 const heardMax = 100
 const firstElectionMs = 300
 const firstElectionRetryMs = 5
@@ -389,7 +391,7 @@ function compactExcess(replica: Replica, state: StoreState): void {
   const known = Math.max(mvcc.compactRevision, state.compactionAsked)
   if (!raft.isLeader) return
   let revision = mvcc.revision - known > historyRevisionsMax ? mvcc.revision - historyRevisionsKept : 0
-  const bytesMax = state.args.historyBytesMax ?? historyBytesMaxDefault
+  const bytesMax = state.args.historyBytesMax ?? Math.min(historyBytesMaxDefault, Math.max(historyBytesMin, replica.quota.bytesMax / 8))
   if (mvcc.keyspace.logBytes > bytesMax && known === mvcc.compactRevision)
     revision = Math.max(revision, Math.min(mvcc.revision, mvcc.keyspace.revisionWithin(bytesMax / 4)))
   if (revision <= known) return

@@ -1,6 +1,7 @@
 // Parts: what a cluster is made of before any of its actors runs: shape, certificates, its place among members, plan and runtime.
 
 import { existsSync } from 'node:fs'
+import { totalmem } from 'node:os'
 import { controlSocketPath } from '../io/control/node/index.js'
 import { decideGates } from '../kubernetes/gates/index.js'
 import { type ClusterPlan, type ClusterShape, defaultShape, type NodeChanges, noNodeChanges, plan } from '../plan/index.js'
@@ -11,7 +12,7 @@ import { pageToken } from './control/page.js'
 import { type ClusterFacts, readFacts, resumeClusterMs } from './data-dir.js'
 import { makeDriverFolders } from './driver-folders.js'
 import type { Ground } from './ground.js'
-import { heapLimitsOf } from './heaps.js'
+import { heapLimitsOf, storeQuotaOf } from './heaps.js'
 import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
 import type { Membership } from './members/membership.js'
@@ -48,8 +49,11 @@ export function shapeOf(options: ClusterOptions): ClusterShape {
     options.onProgress?.(`this store was founded with --stores ${founded}, which stays: \`kabuki store\` adds and removes members`)
   const { refused, idle } = decideGates(shape)
   for (const why of [...refused, ...idle]) throw new Error(why)
-  return shape
+  return shape.etcd === undefined ? { ...shape, storeQuotaBytes: storeQuotaOf(shape, memoryBytes()) } : shape
 }
+
+/** Returns the machine's memory, or the limit of this process's cgroup if that is lower. */
+const memoryBytes = (): number => Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
 
 /** Throws an Error that says what to do. */
 export async function partsOf(

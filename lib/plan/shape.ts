@@ -45,8 +45,10 @@ export interface ClusterShape {
   readonly kubeletRoot: string | undefined
   /** How long a node may be silent before it counts as NotReady; cluster clock. */
   readonly nodeGraceMs: number
-  /** The size limit of each store's keyspace; 0: the store's default. */
+  /** How much the store may hold. 0: 2 GiB, or as much as the memory has room for. */
   readonly storeQuotaBytes: number
+  /** The memory budget of each thread. 0: enough for a full store. */
+  readonly threadMemoryBytes: number
   /** For how long each store keeps what happened, unless it is too much; 0: the store's default. */
   readonly historyMs: number
   /** Each store member answers etcd's API, the first on this port, the others on those after it. 0: none does. */
@@ -101,6 +103,7 @@ export const defaultShape: ClusterShape = {
   kubeletRoot: undefined,
   nodeGraceMs: 50_000,
   storeQuotaBytes: 0,
+  threadMemoryBytes: 0,
   historyMs: 0,
   etcdPort: 0,
   etcdInsecure: false,

@@ -1,7 +1,7 @@
 // Plan: which actor runs in which thread, for few nodes and for many; and what is told while they start.
 
 import t from 'tap'
-import { heapLimitsOf } from '../../lib/cluster/heaps.js'
+import { heapLimitsOf, storeQuotaOf } from '../../lib/cluster/heaps.js'
 import { Readiness } from '../../lib/cluster/start/readiness.js'
 import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../lib/plan/index.js'
 import type { Facts } from '../../lib/runtime/actor/index.js'
@@ -44,14 +44,37 @@ t.test('which thread gets more memory', async t => {
   const cases = [
     [{}, 'apiserver', ['budgetBytes', 'youngBytes']],
     [{}, 'store', ['budgetBytes']],
-    [{}, 'kubelet', []],
-    [{ nodes: 101 }, 'kubelet', []],
+    [{}, 'kubelet', ['budgetBytes']],
+    [{ nodes: 101 }, 'kubelet', ['budgetBytes']],
+    [{ threadMemoryBytes: 2 ** 29 }, 'containers', ['budgetBytes']],
     [large, 'store', ['budgetBytes', 'youngBytes']],
-    [large, 'kubelet', ['youngBytes']],
+    [large, 'kubelet', ['budgetBytes', 'youngBytes']],
     [large, 'containers', []]
   ]
   for (const [shape, actor, more] of cases)
     t.strictSame(Object.keys(heapLimitsOf({ ...defaultShape, ...shape }, actor)), more, `${actor} of ${JSON.stringify(shape)}`)
+})
+
+t.test('the quota and the memory fit each other', async t => {
+  const [mib, gib] = [2 ** 20, 2 ** 30]
+  const cases: [shape: Partial<ClusterShape>, memoryGib: number, quotaMib: number, budgetMib: number][] = [
+    [{}, 16, 2048, 7424],
+    [{}, 8, 1433, 5271.5],
+    [{ stores: 1 }, 8, 2048, 7424],
+    [{}, 1, 64, 4096],
+    [{ storeQuotaBytes: 8 * gib }, 8, 8192, 28_928],
+    [{ threadMemoryBytes: gib }, 16, 219, 1024],
+    [{ threadMemoryBytes: gib, threads: 'one' }, 16, 109, 1024],
+    [{ threadMemoryBytes: 64 * gib }, 128, 2048, 65_536]
+  ]
+  for (const [given, memoryGib, ...expected] of cases) {
+    const shape = { ...defaultShape, ...given }
+    const storeQuotaBytes = storeQuotaOf(shape, memoryGib * gib)
+    const { budgetBytes = 0 } = heapLimitsOf({ ...shape, storeQuotaBytes }, 'store')
+    t.strictSame([storeQuotaBytes / mib, budgetBytes / mib], expected, `${JSON.stringify(given)} in ${memoryGib} GiB`)
+  }
+  const tooSmall = { ...defaultShape, storeQuotaBytes: gib, threadMemoryBytes: gib }
+  t.throws(() => storeQuotaOf(tooSmall, 16 * gib), /needs --thread-memory-bytes 4026531840 or more/)
 })
 
 t.test('what is told while a cluster starts', async t => {

@@ -94,6 +94,11 @@ function components(up: Command): void {
         .choices(['each', 'one'])
         .default('each')
     )
+    .option(
+      '--thread-memory-bytes <n>',
+      'the memory budget of each thread; a small one lowers the store’s quota; default: enough for a full store',
+      count(2 ** 29, 2 ** 43)
+    )
     .addOption(
       new Option('--proxy-mode <mode>', 'how kube-proxies choose an endpoint').choices(Object.keys(proxyModes)).default('userspace')
     )
@@ -109,7 +114,7 @@ function store(up: Command): void {
     .option('--stores <n>', 'how many members the store has: an odd number', odd, 3)
     .option(
       '--store-quota-bytes <n>',
-      'how much the store may hold before it refuses to grow; default: 2 GiB, as etcd',
+      'how much the store may hold before it refuses to grow; default: 2 GiB, or what fits the memory',
       count(1 << 20, 2 ** 40)
     )
     .option('--etcd-port <port>', 'have the store’s members answer the etcd v3 API, on this port and those after it', port)

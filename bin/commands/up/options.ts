@@ -32,6 +32,7 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
   readonly story?: boolean
   readonly pagePort: number | undefined
   readonly storeQuotaBytes?: number
+  readonly threadMemoryBytes?: number
   readonly etcdPort?: number
   readonly etcdInsecure?: boolean
   readonly ephemeral?: boolean
@@ -111,6 +112,7 @@ const shapeOf = (options: UpOptions): ClusterOptions => ({
   ...(options.pagePort === undefined ? {} : { pagePort: options.pagePort }),
   timeScale: options.timeScale,
   ...(options.storeQuotaBytes === undefined ? {} : { storeQuotaBytes: options.storeQuotaBytes }),
+  ...(options.threadMemoryBytes === undefined ? {} : { threadMemoryBytes: options.threadMemoryBytes }),
   ...(options.etcdPort === undefined ? {} : { etcdPort: options.etcdPort, etcdInsecure: options.etcdInsecure === true }),
   ...(options.featureGates === undefined ? {} : { featureGates: options.featureGates }),
   ...(options.runtimeConfig === undefined ? {} : { runtimeConfig: options.runtimeConfig }),

@@ -128,7 +128,7 @@ async function takeBack(cluster: Cluster, then: Remembered): Promise<boolean> {
   then.since = revision
   for (let at = 0; at < ops.length; at += opsPerTxn) {
     const success = ops.slice(at, at + opsPerTxn)
-    then.since = (await inStore<StoreTxnAnswer>(cluster, 'txn', { compares: [], success, failure: [] })).revision
+    then.since = (await inStore<StoreTxnAnswer>(cluster, 'txn', { compares: [], success, failure: [], mayUseReserve: true })).revision
     for (const op of success) if (op.type === 'put') then.restored.set(op.key, then.since)
   }
   return ops.length > 0

@@ -247,6 +247,10 @@ export function requestEntityTooLarge(why: string): StatusError {
   return failure(413, 'RequestEntityTooLarge', `Request entity too large: ${why}`)
 }
 
+/** kube-apiserver passes an error of etcd on as it is: with code 500 and no reason. */
+export const storageError = (message: string): StatusError =>
+  new StatusError({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code: 500 })
+
 export function internalError(message: string): StatusError {
   return failure(500, 'InternalError', `Internal error occurred: ${message}`, { causes: [{ message }] })
 }

@@ -2,6 +2,7 @@
 
 import { getHeapStatistics } from 'node:v8'
 import { parkedAt, pauseAt, turnsAt } from './directory.js'
+import { collectGarbage } from './garbage.js'
 import type { ThreadOptions } from './thread-options.js'
 
 const heapCheckTurns = 512
@@ -50,7 +51,15 @@ export class TurnGuard {
 
   #checkHeap(): void {
     this.#turnsToHeapCheck = heapCheckTurns
+    if (!this.#isOverBudget()) return
+    // Garbage is no reason to end a thread. V8 subtracts the buffers that one collection frees only at the next.
+    collectGarbage()
+    collectGarbage()
+    if (this.#isOverBudget()) this.#options.exit('memory')
+  }
+
+  #isOverBudget(): boolean {
     const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics()
-    if (heapBytes + externalBytes > this.#options.heapBudgetBytes) this.#options.exit('memory')
+    return heapBytes + externalBytes > this.#options.heapBudgetBytes
   }
 }

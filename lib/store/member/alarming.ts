@@ -6,6 +6,7 @@ import { alarmNames, type StoreAlarm, type StoreAlarmRequest, type StoreAsked } 
 import { misfitOfNeed } from './access.js'
 import { membersWithoutRoom } from './full-disks.js'
 import { type HasReplica, type MemberTurn, starting, toLeader, write } from './proposing.js'
+import { isOverQuota } from './quota.js'
 import { confirmed } from './reading.js'
 import type { Replica } from './replica.js'
 
@@ -52,8 +53,10 @@ export function alarmsOf(
 }
 
 /** This member's own, as it shows them. */
-export function ownAlarms(self: string, { mvcc: { alarms }, room }: Replica): string {
-  if (alarms.size === 0) return room.isFull ? alarmNames.noSpace : ''
+export function ownAlarms(self: string, replica: Replica): string {
+  const { alarms } = replica.mvcc
+  const isFull = replica.room.isFull || isOverQuota(replica)
+  if (alarms.size === 0) return isFull ? alarmNames.noSpace : ''
   const raised = alarms.list(self).map(({ alarm }) => alarm)
-  return [...new Set(room.isFull ? [...raised, 'noSpace' as const] : raised)].map(alarm => alarmNames[alarm]).join()
+  return [...new Set(isFull ? [...raised, 'noSpace' as const] : raised)].map(alarm => alarmNames[alarm]).join()
 }

@@ -3,7 +3,7 @@
 import { type Refusal, refuse } from '../../runtime/actor/index.js'
 import { isPacked, packed, unpacked, unpackedBytes } from '../../runtime/std/index.js'
 import type { CommandResult, Compare, Failure, FailureCode, KeyValue, Mvcc, Op, OpResult, Txn } from '../mvcc/index.js'
-import { hasPackedValue, misfitOfOps, txnOpsMaxDefault } from '../mvcc/index.js'
+import { hasPackedValue, misfitOfOps, txnOpsMaxDefault, unpackedValueBytesOf } from '../mvcc/index.js'
 import type {
   StoreAlarm,
   StoreAuthAnswer,
@@ -57,8 +57,15 @@ export const refusalOf = ({ code, message }: Failure): Refusal => refuse(codes[c
 export function rangeAnswer(mvcc: Mvcc, query: StoreRange): StoreRangeAnswer | Refusal {
   const result = mvcc.range(query)
   if ('type' in result) return refusalOf(result)
-  const kvs = query.packed === true ? result.kvs : asTheyWere(result.kvs)
-  return { kvs, count: result.count, more: result.more, revision: mvcc.revision }
+  const page = query.bytesMax === undefined ? result.kvs : firstBytes(result.kvs, query.bytesMax)
+  const kvs = query.packed === true ? page : asTheyWere(page)
+  return { kvs, count: result.count, more: result.more || page.length < result.kvs.length, revision: mvcc.revision }
+}
+
+function firstBytes(kvs: readonly KeyValue[], bytesMax: number): readonly KeyValue[] {
+  let count = 0
+  for (let bytes = 0; count < kvs.length && bytes < bytesMax; count++) bytes += unpackedValueBytesOf(kvs[count] as KeyValue)
+  return kvs.slice(0, count)
 }
 
 /** With values as they were before they were packed; the same if none was. */

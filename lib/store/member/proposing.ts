@@ -10,7 +10,7 @@ import { answerOf } from './answers.js'
 import { authAnswerOf } from './auth-answers.js'
 import { isMajorityFull } from './full-disks.js'
 import type { StoreMemberProtocol } from './protocol.js'
-import { misfitOfQuota } from './quota.js'
+import { misfitOfEtcdQuota, misfitOfOwnQuota } from './quota.js'
 import type { Pending, Replica } from './replica.js'
 import { noSpaceLeft } from './room.js'
 
@@ -27,16 +27,16 @@ const makesRoom: ReadonlySet<Command['type']> = new Set(['compact', 'alarm'])
 export const starting = (): Refusal => refuse('no leader', 'this member is recovering')
 
 /** A command on its way to the leader. `by`: who asked, as the member knew him that was asked. */
-export type Proposal = Command & { readonly by?: Caller }
+export type Proposal = Command & { readonly by?: Caller; readonly mayUseReserve?: boolean }
 
 /** To be returned by a handler: what becomes of the command is its answer. It happens only if its caller may, when it is applied. */
-export function write(ctx: MemberTurn, replica: Replica, command: Command, asked?: StoreCaller): any {
+export function write(ctx: MemberTurn, replica: Replica, command: Proposal, asked?: StoreCaller): any {
   if (asked === undefined) return writeBy(ctx, replica, command, undefined)
   const caller = callerOf(ctx, replica, asked)
   return 'user' in caller ? writeBy(ctx, replica, command, caller) : caller
 }
 
-function writeBy(ctx: MemberTurn, replica: Replica, command: Command, caller: Caller | undefined): any {
+function writeBy(ctx: MemberTurn, replica: Replica, command: Proposal, caller: Caller | undefined): any {
   if (replica.raft.isLeader) return propose(ctx, replica, command, caller)
   const proposal = caller === undefined ? command : { ...command, by: caller }
   const answer = toLeader(replica, leader => ask(leader, ctx.leftMs, 'propose', proposal))
@@ -54,11 +54,10 @@ export const proposeHandlers = {
 }
 
 /** Of a leader. */
-export function propose(ctx: MemberTurn, replica: Replica, command: Command, caller?: Caller): any {
+export function propose(ctx: MemberTurn, replica: Replica, command: Proposal, caller?: Caller): any {
   if ((replica.room.isFull || isMajorityFull(ctx, replica)) && !makesRoom.has(command.type)) return noSpaceLeft()
-  const misfit = misfitOfQuota(replica, command, () =>
-    enterUnasked(replica, { type: 'alarm', action: 'activate', member: ctx.self, alarm: 'noSpace' })
-  )
+  const raiseAlarm = (): void => enterUnasked(replica, { type: 'alarm', action: 'activate', member: ctx.self, alarm: 'noSpace' })
+  const misfit = caller === undefined ? misfitOfOwnQuota(replica, command) : misfitOfEtcdQuota(replica, command, raiseAlarm)
   if (misfit !== undefined) return misfit
   if (replica.pending.size >= pendingMax) return refuse('overloaded', `${pendingMax} writes wait`)
   const later = ctx.defer()

@@ -33,7 +33,7 @@ export const keyHandlers = {
   },
   txn(ctx: MemberTurn, { args, replica }: Member, request: StoreTxn & StoreAsked): any {
     if (replica === undefined) return starting()
-    const txn = txnOf(request)
+    const txn = request.mayUseReserve === true ? { ...txnOf(request), mayUseReserve: true } : txnOf(request)
     return misfitOfTxn(txn, args.txnBytesMax ?? txnBytesMaxDefault) ?? write(ctx, replica, txn, request.caller)
   },
   compact(ctx: MemberTurn, { replica }: Member, { revision, caller }: { readonly revision: number } & StoreAsked): any {

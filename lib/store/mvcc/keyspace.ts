@@ -10,11 +10,15 @@ import sortedBtree from 'sorted-btree'
 import { unbounded } from './key.js'
 import { isTombstone, type KeyValue, tombstone } from './key-value.js'
 import { answerOf, countNeeded, type RangeQuery, type RangeResult } from './range-query.js'
-import { Shrinker, valueBytesOf, withOwnValue } from './shrinker.js'
+import { Shrinker, unpackedValueBytesOf, valueBytesOf, withOwnValue } from './shrinker.js'
 
 /** What a version costs beside its key and value: about what it takes in memory, and in a database of etcd. */
 const versionBytes = 128
 const bytesOf = (kv: KeyValue): number => versionBytes + kv.key.length + valueBytesOf(kv)
+/** What a key adds to `liveBytes`. `valueBytes`: the length of its value when it is unpacked. */
+export const liveBytesOf = (key: string, valueBytes: number): number => versionBytes + key.length + valueBytes
+const liveBytesOfVersion = (kv: KeyValue | undefined): number =>
+  kv === undefined || isTombstone(kv) ? 0 : liveBytesOf(kv.key, unpackedValueBytesOf(kv))
 
 /** So much of the newest changes stays as it came. Little, so that the entries they came in are still young when they become garbage. */
 const recentBytesMax = 256 << 10
@@ -68,6 +72,7 @@ export class Keyspace {
   #logStart = 0
   #logBytes = 0
   #bytes = 0
+  #liveBytes = 0
   readonly #shrinker = new Shrinker()
   /** The position of the first change that is not shrunk. */
   #recentStart = 0
@@ -83,6 +88,10 @@ export class Keyspace {
   /** Of all versions that can be read: what a quota bounds. */
   get bytes(): number {
     return this.#bytes
+  }
+  /** The size of the current versions, with packed values at their full length: readers unpack them. */
+  get liveBytes(): number {
+    return this.#liveBytes
   }
   get logEnd(): number {
     return this.#logStart + this.#log.length
@@ -121,6 +130,11 @@ export class Keyspace {
     return kv === undefined || kv.version === 0 ? undefined : kv
   }
 
+  /** What that key adds to `liveBytes` now. */
+  liveBytesAt(key: string): number {
+    return liveBytesOfVersion(this.current(key))
+  }
+
   put(key: string, value: Uint8Array, lease: number, modRevision: number): KeyValue {
     const history = this.#points.get(key) ?? this.#add(key)
     const versions = history.versions
@@ -128,10 +142,9 @@ export class Keyspace {
     const version = before === undefined ? 1 : before.version + 1 // A delete has version 0.
     const createRevision = before === undefined || version === 1 ? modRevision : before.createRevision
     const kv = { key: history.key, value, createRevision, modRevision, version, lease }
-    history.add(kv)
+    this.#addVersion(history, kv)
     this.#log.push(kv)
     this.#logBytes += value.length
-    this.#bytes += bytesOf(kv)
     this.#recentBytes += bytesOf(kv)
     return kv
   }
@@ -140,17 +153,15 @@ export class Keyspace {
   delete(key: string, modRevision: number): void {
     const history = this.#points.get(key) as KeyHistory
     const kv = tombstone(history.key, modRevision)
-    history.add(kv)
+    this.#addVersion(history, kv)
     this.#log.push(kv)
-    this.#bytes += bytesOf(kv)
   }
 
   /** Adds a version as it was, after all others of its key. `inLog` says whether it belongs to the changes. Its value may be a view. */
   restore(read: KeyValue, inLog: boolean): void {
     const kv = this.#shrinker.shrunk(read)
     const history = this.#points.get(kv.key) ?? this.#add(kv.key)
-    history.add(kv)
-    this.#bytes += bytesOf(kv)
+    this.#addVersion(history, kv)
     if (!inLog) return
     this.#log.push(kv)
     this.#logBytes += read.value.length
@@ -230,6 +241,12 @@ export class Keyspace {
     const kept = versions.slice(needless)
     if (first !== latest) kept[0] = first
     history.versions = kept
+  }
+
+  #addVersion(history: KeyHistory, kv: KeyValue): void {
+    this.#bytes += bytesOf(kv)
+    this.#liveBytes += liveBytesOfVersion(kv) - liveBytesOfVersion(history.versions.at(-1))
+    history.add(kv)
   }
 
   #add(key: string): KeyHistory {

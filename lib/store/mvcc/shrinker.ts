@@ -4,7 +4,7 @@
 // Guarantee: a shrunk version reads as before, also when it is copied or sent, and keeps nothing of its entry alive.
 // Which form it has cannot be seen, so that members may differ in it.
 
-import { isPacked } from '../../runtime/std/index.js'
+import { isPacked, unpackedBytes } from '../../runtime/std/index.js'
 import { applyDelta, DeltaBase, deltaValueBytesMax, literalDeltaOf } from './delta.js'
 import { isTombstone, type KeyValue, noValue } from './key-value.js'
 
@@ -61,9 +61,11 @@ export class Shrinker {
   }
 }
 
-/** These two answer without putting the value together. */
+/** These three answer without putting the value together. */
 export const hasPackedValue = (kv: KeyValue): boolean => !(kv instanceof DeltaKeyValue) && isPacked(kv.value)
 export const valueBytesOf = (kv: KeyValue): number => (kv instanceof DeltaKeyValue ? DeltaKeyValue.bytesOf(kv) : kv.value.length)
+export const unpackedValueBytesOf = (kv: KeyValue): number =>
+  kv instanceof DeltaKeyValue ? DeltaKeyValue.bytesOf(kv) : unpackedBytes(kv.value)
 
 const lent = new Uint8Array(deltaValueBytesMax)
 

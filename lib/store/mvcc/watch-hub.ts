@@ -17,6 +17,7 @@ import type { Event, KeyValue } from './key-value.js'
 import { lowerBound } from './keyspace.js'
 import type { Mvcc } from './mvcc.js'
 import { RangeIndex } from './range-index.js'
+import { valueBytesOf } from './shrinker.js'
 
 export interface WatchLimits {
   /** A delivery has fewer events, but for the last revision in it, which is never split. */
@@ -43,6 +44,9 @@ interface Piece {
   readonly nextRevision: number
   readonly ids: string[]
 }
+
+/** A delivery of history ends once its values take this much: a thousand large ones would be a message of a gigabyte. */
+const catchUpBytesMax = 4 << 20
 
 const nothing: readonly never[] = []
 
@@ -251,14 +255,16 @@ export class WatchHub {
     let at = single ? lowerBound(versions, from) : keyspace.positionOf(from)
     const end = single ? versions.length : keyspace.logEnd
     let before = 0
+    let bytes = 0
     for (; at < end; at++) {
       const kv = single ? (versions[at] as KeyValue) : keyspace.change(at)
-      const enough = events.length >= this.#limits.deliveryEventsMax || budget.changes <= 0
+      const enough = events.length >= this.#limits.deliveryEventsMax || budget.changes <= 0 || bytes >= catchUpBytesMax
       if (enough && kv.modRevision !== before && before !== 0) return { events, nextRevision: kv.modRevision, ids: [] }
       before = kv.modRevision
       budget.changes--
       if ((single || contains(audience, kv.key)) && audience.wants(kv)) {
         events.push(eventOf(kv, audience.prevKv ? keyspace.history(kv.key) : undefined))
+        bytes += valueBytesOf(kv)
       }
     }
     return { events, nextRevision: this.#revision + 1, ids: [] }

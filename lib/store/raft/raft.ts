@@ -313,6 +313,11 @@ export class Raft {
     return this.#core.term
   }
 
+  /** The size of the entries that a leader has proposed and that are not committed yet. */
+  get uncommittedBytes(): number {
+    return this.#core.uncommittedBytes
+  }
+
   get lastIndex(): number {
     return this.#core.log.lastIndex
   }

@@ -69,6 +69,7 @@ export const refusalCodes = [
   'no leader',
   'leader lost',
   'no space',
+  'over quota',
   'corrupt',
   'lease not found',
   'lease exists',
@@ -131,6 +132,8 @@ export interface StoreRange {
   readonly end?: string | undefined // Exclusive. Absent: that key alone.
   readonly revision?: number | undefined // Absent or 0: the newest.
   readonly limit?: number | undefined
+  /** The answer ends, with `more`, once its values take this much. A real etcd ignores it. */
+  readonly bytesMax?: number | undefined
   readonly keysOnly?: boolean | undefined
   readonly countOnly?: boolean | undefined
   /** Absent: by key, ascending. Only `sortTarget`: ascending, of what the limit left, as in etcd. */
@@ -193,6 +196,8 @@ export interface StoreTxn {
   readonly failure: readonly StoreOp[]
   /** Its puts have packed values (lib/runtime/std/packed.ts). What it compares with, and is answered, is as it was. */
   readonly packed?: boolean | undefined
+  /** The cluster needs this write to keep running: a full store accepts it if it is small (lib/store/member/quota.ts). */
+  readonly mayUseReserve?: boolean | undefined
 }
 
 export interface StoreTxnAnswer {

@@ -242,6 +242,16 @@ t.test('what was not taken before a compaction is not lost by it', async t => {
   ])
 })
 
+t.test('a history of large values comes in several deliveries', async t => {
+  const store = new Mvcc()
+  const value = new Uint8Array(1 << 20)
+  for (let count = 0; count < 10; count++) store.apply({ type: 'put', key: 'a', value })
+  const hub = new WatchHub(store)
+  hub.add({ id: 'late', ...all, startRevision: 2 })
+  const counts = [1, 2, 3].flatMap(() => hub.take().map(delivery => delivery.type === 'events' && delivery.events.length))
+  t.strictSame(counts, [4, 4, 2])
+})
+
 t.test('a transaction is one delivery, however many its events', async t => {
   const store = new Mvcc()
   const hub = new WatchHub(store, { ...watchLimits, deliveryEventsMax: 3 })

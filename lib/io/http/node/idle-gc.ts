@@ -1,8 +1,7 @@
 // IdleGc: collects the garbage that large bodies leave. V8 collects while a heap grows; once nothing comes any more, it keeps what the last ones left, tens of
 // megabytes. So a thread that has received many collects once it is calm again. That takes it some 50 ms.
 
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
+import { collectGarbage } from '../../../runtime/threads/index.js'
 
 /** So much garbage is worth it. */
 const worthBytes = 32 << 20
@@ -29,11 +28,4 @@ export class IdleGc {
     this.#bytes = 0
     this.#collect()
   }
-}
-
-function collectGarbage(): void {
-  setFlagsFromString('--expose-gc')
-  const collect = runInNewContext('gc') as () => void
-  setFlagsFromString('--no-expose-gc') // V8 takes no compiled code from a time when it had other options.
-  collect()
 }

@@ -65,7 +65,7 @@ export class ServerLeases {
   *#round(change: StoreOp): Flow<boolean> {
     const { ctx, store, ages } = this.#storage
     const success: StoreOp[] = [change, { type: 'range', key: prefix, end: prefixEnd(prefix) }]
-    const { outcome } = yield* store.txn({ compares: [], success, failure: [] }, ctx.nowMs + renewTimeoutMs, true)
+    const { outcome } = yield* store.txn({ compares: [], success, failure: [], mayUseReserve: true }, ctx.nowMs + renewTimeoutMs, true)
     const read = outcome.ok ? outcome.value.results[1] : undefined
     if (!outcome.ok || read?.type !== 'range') {
       this.#seen.clear()

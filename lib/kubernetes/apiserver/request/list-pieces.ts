@@ -2,7 +2,7 @@
 // many megabytes would else keep the server's thread for seconds.
 //
 // Guarantee: the pieces joined are the list. An empty piece brings nothing yet: in protobuf lengths stand before what they are the length of, so all
-// objects are written before the first byte.
+// objects are measured before the first byte.
 
 import { concatBytes, unpackedBytes } from '../../../runtime/std/index.js'
 import { writeJson } from '../../object/index.js'
@@ -16,6 +16,8 @@ const pieceCostMax = 256 << 10
 const copiedShare = 1 / 32
 /** YAML takes so much longer. */
 const yamlCost = 16
+/** A list in protobuf holds this much while it measures its objects. It writes the others a second time when it sends them. */
+const heldBytesMax = 64 << 20
 
 export interface Listed {
   /** All that the list says but for its objects. */
@@ -113,14 +115,19 @@ export function* protobufPieces(
   isAtHand: (entry: Entry) => boolean,
   bodyOf: (entry: Entry) => Uint8Array
 ): Pieces {
-  const bodies: Uint8Array[] = []
+  const lengths: number[] = []
+  const held: Uint8Array[] = []
+  let bytes = 0
   let cost = 0
   for (const entry of entries) {
     if (!isAtHand(entry)) cost += unpackedBytes(entry.kept)
-    bodies.push(bodyOf(entry))
+    const body = bodyOf(entry)
+    lengths.push(body.length)
+    bytes += body.length
+    if (bytes <= heldBytesMax) held.push(body)
     if (cost < pieceCostMax) continue
     yield []
     cost = 0
   }
-  return yield* protobuf.list(head, bodies)
+  return yield* protobuf.list(head, lengths, index => held[index] ?? bodyOf(entries[index] as Entry))
 }

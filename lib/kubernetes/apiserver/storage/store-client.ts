@@ -26,7 +26,7 @@ import { type EncryptionTransformer, faultText } from './encryption/encryption-t
 
 /** Failures that say something of the request; any member would answer the same. */
 const final = new Set([
-  ...['compacted', 'future revision', 'no space', 'corrupt', 'invalid', 'unknown message', 'denied', 'restored'],
+  ...['compacted', 'future revision', 'no space', 'over quota', 'corrupt', 'invalid', 'unknown message', 'denied', 'restored'],
   ...['request too large', 'too many ops', 'duplicate key', 'empty key', 'key not found', 'lease not found']
 ])
 
@@ -40,11 +40,18 @@ const retryDelayMsMax = 200
 const avoidedMs = 30_000
 const silence = 'timeout'
 
-const pageKeys = 2000 // Of a range, so that no one message is too large.
+// A range is read in pages, so that no message is too large.
+const pageKeys = 2000
+const pageBytes = 8 << 20
 
 interface Surroundings {
   readonly nowMs: number
   run(flow: Flow<void>): void
+}
+
+interface KeyRange {
+  readonly key: string
+  readonly end: string
 }
 
 /** None if nobody knows. */
@@ -110,14 +117,15 @@ export class StoreClient {
     this.#at = Math.max(0, found.indexOf(current))
   }
 
-  /** Throws a StatusError if one of the objects cannot be decrypted. */
+  /** Returns one page, which may have fewer keys than the limit. Throws a StatusError if an object cannot be decrypted. */
   *range(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeAnswer>> {
     const read = yield* this.#range(query, deadlineMs)
     return read.ok ? { ok: true, value: { ...read.value, kvs: yield* this.#opened(read.value.kvs, query.end !== undefined) } } : read
   }
 
   *#range(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeAnswer>> {
-    return yield* this.#read(deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'range', query))
+    const page = query.end === undefined ? query : { ...query, bytesMax: pageBytes }
+    return yield* this.#read(deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'range', page))
   }
 
   *#opened(kvs: readonly StoreKeyValue[], isList: boolean): Flow<readonly StoreKeyValue[]> {
@@ -129,20 +137,26 @@ export class StoreClient {
     throw errors.internalError(isList ? faultText(key, why) : why)
   }
 
-  /** All keys from one to before another, as of that revision, however many there are, without those that cannot be decrypted. */
-  *all(
-    range: { readonly key: string; readonly end: string },
-    revision: number,
-    deadlineMs: number
-  ): Flow<StoreKeyValue[] | 'compacted' | 'failed'> {
+  /** Returns all that `pages` reads. */
+  *all(range: KeyRange, revision: number, deadlineMs: number): Flow<StoreKeyValue[] | 'compacted' | 'failed'> {
     const kvs: StoreKeyValue[] = []
+    const end = yield* this.pages(range, revision, deadlineMs - this.#around.nowMs, page => kvs.push(...page))
+    return end === 'done' ? kvs : end
+  }
+
+  /** Reads a range as of that revision, without what cannot be decrypted. Each page may take `timeoutMs`, however many there are. */
+  *pages(
+    range: KeyRange,
+    revision: number,
+    timeoutMs: number,
+    take: (page: readonly StoreKeyValue[]) => void
+  ): Flow<'done' | 'compacted' | 'failed'> {
     for (let { key } = range; ; ) {
-      const page = yield* this.#range({ key, end: range.end, revision, limit: pageKeys, packed: true }, deadlineMs)
+      const page = yield* this.#range({ key, end: range.end, revision, limit: pageKeys, packed: true }, this.#around.nowMs + timeoutMs)
       if (!page.ok) return page.error.code === 'compacted' ? 'compacted' : 'failed'
-      const readable = this.#transformer === undefined ? page.value.kvs : yield* this.#transformer.decrypted(page.value.kvs)
-      for (const kv of readable) kvs.push(kv)
+      take(this.#transformer === undefined ? page.value.kvs : yield* this.#transformer.decrypted(page.value.kvs))
       const last = page.value.kvs.at(-1)
-      if (!page.value.more || last === undefined) return kvs
+      if (!page.value.more || last === undefined) return 'done'
       key = `${last.key}\0`
     }
   }
@@ -176,8 +190,8 @@ export class StoreClient {
     let uncertain = false
     const success = this.#transformer === undefined ? txn.success : yield* this.#transformer.encrypted(txn.success)
     if (typeof success === 'string') throw errors.internalError(success)
-    const { compares, failure } = txn
-    const encrypted: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true }
+    const { compares, failure, mayUseReserve = false } = txn
+    const encrypted: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true, mayUseReserve }
     for (let tries = 1; ; tries++) {
       const store = this.current
       if (this.restored !== undefined) return { outcome: { ok: false, error: this.restored }, uncertain }

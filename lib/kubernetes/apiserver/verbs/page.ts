@@ -4,6 +4,7 @@
 // where the one before ended, as of the same revision.
 
 import type { Flow, Outcome } from '../../../runtime/actor/index.js'
+import { unpackedBytes } from '../../../runtime/std/index.js'
 import type { StoreRangeAnswer } from '../../../store/storage/index.js'
 import { errors, type ListMeta } from '../../object/index.js'
 import type { Call } from '../request/call.js'
@@ -18,6 +19,8 @@ import { awaitRevision, parseRevision } from './revision.js'
 import { isListed, readSelectables, type Selection, selectionOf, visitSelected } from './selection.js'
 
 const storePageMax = 1000 // Keys read at once where the cache cannot answer.
+/** A component gets a page as one message. So its pages end at this size, also before their limit. */
+const insidePageBytes = 64 << 20
 
 export interface Page {
   readonly entries: readonly Entry[]
@@ -30,6 +33,27 @@ interface Reading {
   readonly shown: Presentation
   readonly selection: Selection
   readonly limit: number // 0: none.
+}
+
+/** The objects of a page while they are collected. */
+class Filling {
+  readonly entries: Entry[] = []
+  readonly #reading: Reading
+  #bytes = 0
+
+  constructor(reading: Reading) {
+    this.#reading = reading
+  }
+
+  get isFull(): boolean {
+    const { limit, call } = this.#reading
+    return limit > 0 && (this.entries.length === limit || (call.inside && this.#bytes >= insidePageBytes))
+  }
+
+  add(entry: Entry): void {
+    this.entries.push(entry)
+    this.#bytes += unpackedBytes(entry.kept)
+  }
 }
 
 /** What is left: the key that comes next, and how many keys there are from it on. */
@@ -77,7 +101,7 @@ function* pageAt(reading: Reading, revision: number, start: string, continued: b
     // Meanwhile the cache may have gone on: then the store tells.
     if (cacher.lastRevision <= revision) return fromCache(reading, start, revision)
   }
-  const entries: Entry[] = []
+  const filling = new Filling(reading)
   const end = prefixEnd(selection.prefix)
   let rest: Rest | undefined = { next: start, remaining: 0 }
   // Doubled with each round, as upstream: a selector may pass over nearly all.
@@ -86,7 +110,7 @@ function* pageAt(reading: Reading, revision: number, start: string, continued: b
     rest !== undefined;
     wanted = Math.min(storePageMax, wanted * 2)
   ) {
-    if (limit > 0 && entries.length === limit) break
+    if (filling.isFull) break
     const startMs = registry.ctx.nowMs
     const page: Outcome<StoreRangeAnswer> = yield* store.range({ key: rest.next, end, revision, limit: wanted }, call.deadlineMs)
     registry.metrics.stored('list', call.resource, registry.ctx.nowMs - startMs)
@@ -94,18 +118,18 @@ function* pageAt(reading: Reading, revision: number, start: string, continued: b
     let taken = 0
     let last = ''
     for (const { key, value, modRevision } of page.value.kvs) {
-      if (limit > 0 && entries.length === limit) break
+      if (filling.isFull) break
       taken++
       last = key
-      const entry = cacher.format.decode(key, value, modRevision)
+      const entry = cacher.entryOf({ key, value, modRevision })
       if (entry === undefined) continue
       yield* prepare(registry, call.resource, [entry])
-      if (isListed(selection, shown, entry)) entries.push(entry)
+      if (isListed(selection, shown, entry)) filling.add(entry)
     }
     const remaining: number = page.value.count - taken
     rest = taken > 0 && remaining > 0 ? { next: `${last}\0`, remaining } : undefined
   }
-  return pageOf(reading, entries, revision, rest)
+  return pageOf(reading, filling.entries, revision, rest)
 }
 
 /** Selectors look at objects as they are shown. */
@@ -121,19 +145,22 @@ function historyError({ registry, selection }: Reading, code: string, revision: 
 }
 
 function fromCache(reading: Reading, start: string, revision: number): Page {
-  const { call, shown, selection, limit } = reading
-  const entries: Entry[] = []
+  const { call, shown, selection } = reading
+  const filling = new Filling(reading)
   let next: string | undefined
   visitSelected(call.cacher, selection, shown, start, entry => {
-    if (limit > 0 && entries.length === limit) {
+    if (filling.isFull) {
       next = entry.key
       return false
     }
-    entries.push(entry)
+    filling.add(entry)
     return undefined
   })
-  if (next === undefined) return pageOf(reading, entries, revision, undefined)
-  return pageOf(reading, entries, revision, { next, remaining: isCounted(selection) ? call.cacher.count(selection.prefix, next) : 0 })
+  if (next === undefined) return pageOf(reading, filling.entries, revision, undefined)
+  return pageOf(reading, filling.entries, revision, {
+    next,
+    remaining: isCounted(selection) ? call.cacher.count(selection.prefix, next) : 0
+  })
 }
 
 /** With a selector nobody knows how many of the rest are selected. */

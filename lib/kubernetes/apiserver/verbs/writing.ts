@@ -7,6 +7,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { equalBytes } from '../../../runtime/std/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
+import { leaseKind, nodeKind } from '../../kinds/index.js'
 import { type ApiObject, errors, type StatusError } from '../../object/index.js'
 import type { TxnPart } from '../admission/plugin.js'
 import type { StoredChange } from '../context/history-entry.js'
@@ -39,6 +40,12 @@ interface TooLarge {
 }
 
 const none: readonly TxnPart[] = []
+/**
+ * A full store still takes small updates, since deletions, finalizers and statuses need them. It also takes new objects of these kinds,
+ * since no cluster starts without them.
+ */
+const essentialKinds = new Set([leaseKind.schemaName, nodeKind.schemaName])
+const makeRoom = 'Delete objects, or restart the cluster with a larger --store-quota-bytes'
 
 export function* write(storage: Storage, call: Call, request: Write): Flow<Written> {
   const { record, commits } = call
@@ -83,7 +90,8 @@ function* attempt(storage: Storage, call: Call, request: Write): Flow<Written> {
     for (const read of part.keys) failure.push({ type: 'range', key: read })
   }
   const startMs = storage.ctx.nowMs
-  const { outcome, uncertain } = yield* storage.store.txn({ compares, success, failure }, call.deadlineMs, expected !== 0)
+  const mayUseReserve = expected !== 0 || essentialKinds.has(call.resource.kind.schemaName)
+  const { outcome, uncertain } = yield* storage.store.txn({ compares, success, failure, mayUseReserve }, call.deadlineMs, expected !== 0)
   const operation = value === undefined ? 'delete' : expected === 0 ? 'create' : 'update'
   storage.metrics.stored(operation, call.resource, storage.ctx.nowMs - startMs)
   if (!outcome.ok) {
@@ -94,6 +102,7 @@ function* attempt(storage: Storage, call: Call, request: Write): Flow<Written> {
       if (found !== undefined && uidOf(found.value) === uidOf(value)) return { ok: true, revision: found.createRevision }
     }
     if (outcome.error.code === 'request too large') return { ok: false, tooLarge: errors.requestEntityTooLarge(outcome.error.detail) }
+    if (outcome.error.code === 'over quota' && !uncertain) throw errors.storageError(`${outcome.error.detail}. ${makeRoom}`)
     if (outcome.error.definite && !uncertain) throw errors.serviceUnavailable(`the store is not available: ${failureText(outcome.error)}`)
     if (outcome.error.code === 'no space') throw errors.internalError(outcome.error.detail)
     throw errors.timeout('request did not complete within the allotted timeout')

@@ -114,21 +114,22 @@ export class ProtobufForm {
     return frame
   }
 
-  /** A list of objects that are written already, piece by piece; it returns the last. */
-  *list(head: ListHead, bodies: readonly Uint8Array[]): Pieces {
+  /** Writes a list of objects of these lengths piece by piece, and returns the last piece. */
+  *list(head: ListHead, lengths: readonly number[], bodyAt: (index: number) => Uint8Array): Pieces {
     const message = this.#message(head)
     const items = message.fields.find(({ name }) => name === 'items')
     assert(items !== undefined, 'a list has no items', { kind: head.kind })
-    const itemHeads = bodies.map(body => this.#written(0, () => endField(this.#writer, items.number, -body.length)))
-    const itemsBytes = bodies.reduce((sum, body, index) => sum + body.length + (itemHeads[index] as Uint8Array).length, 0)
+    const itemHeads = lengths.map(length => this.#written(0, () => endField(this.#writer, items.number, -length)))
+    const itemsBytes = lengths.reduce((sum, length, index) => sum + length + (itemHeads[index] as Uint8Array).length, 0)
     const opening = this.#written(0, () => {
       writeMessage(this.#writer, message, { metadata: head.metadata })
       this.#open(head, -itemsBytes)
     })
     let parts = [opening]
     let bytes = 0
-    for (const [index, body] of bodies.entries()) {
-      parts.push(itemHeads[index] as Uint8Array, body)
+    for (const [index, itemHead] of itemHeads.entries()) {
+      const body = bodyAt(index)
+      parts.push(itemHead, body)
       bytes += body.length
       if (bytes < pieceBytesMax) continue
       yield fewer(parts)

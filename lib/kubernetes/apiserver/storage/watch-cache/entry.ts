@@ -6,7 +6,16 @@
 //
 // A large object comes from the store packed (lib/runtime/std/packed.ts), and is kept so: as it is stored, without a resource version.
 
-import { concatBytes, isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHead } from '../../../../runtime/std/index.js'
+import {
+  concatBytes,
+  equalBytes,
+  isPacked,
+  packed,
+  packedFromBytes,
+  unpacked,
+  unpackedBytes,
+  unpackedHead
+} from '../../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, selectableFields } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
 import { Members, readJson, withoutNulls, writeJson } from '../../../object/index.js'
@@ -77,6 +86,11 @@ export class EntryFormat {
     if (this.#labels.size >= labelSetsMax) this.#labels.clear()
     if (text.length <= labelsLengthMax) this.#labels.set(text, labels)
     return labels
+  }
+
+  /** Whether both write the same kind and version. */
+  isLike(other: EntryFormat): boolean {
+    return equalBytes(this.#head, other.#head)
   }
 
   /** As it is in the store; a large one may be packed. */
@@ -252,6 +266,13 @@ export class Entry implements Selectable {
   #textAt(outer: string, inner: string): string {
     const { members } = this
     return members.text(members.findIn(members.find(outer), inner))
+  }
+
+  /** Returns the same object for another definition of its kind. It shares the bytes unless the stored version has changed. */
+  in(format: EntryFormat): Entry | undefined {
+    if (format === this.#format) return this
+    if (format.isLike(this.#format)) return new Entry(format, this.key, this.#kept, this.revision, this.writtenAs)
+    return format.decode(this.key, this.#format.stored(this), this.revision)?.settle()
   }
 
   /** The same object with another resource version: what a DELETED event shows. */

@@ -13,7 +13,7 @@ import { restoredText } from '../../../../store/storage/index.js'
 import type { Reached } from '../../context/context.js'
 import { registryRoot } from '../../resources/catalogue.js'
 import type { StoreClient } from '../store-client.js'
-import { type CacheEvent, type Cacher, prefixEnd, type WatchCache } from './watch-cache.js'
+import { type CacheEvent, type Cacher, type Kept, prefixEnd, type WatchCache } from './watch-cache.js'
 
 const historyRevisions = 1024 // Loaded at the start; 4096 cost 200 ms more.
 const objects = { key: registryRoot, end: prefixEnd(registryRoot) }
@@ -22,7 +22,7 @@ const idleMs = 500
 /** Not only our own keys: so every revision of the store shows itself here, and a read knows when the cache has reached it. */
 const everyKey = { key: '\0', end: '\0' }
 const reopenDelayMs = 10
-const loadDeadlineMs = 10_000
+const loadTimeoutMs = 10_000 // For each page: a full store takes much longer.
 const watchWindow = 1024
 /** How long a request waits for the cache to reach a revision, as upstream. */
 export const freshTimeoutMs = 3_000
@@ -133,25 +133,33 @@ export class Feed {
 
   /** True: the cache is as of the revision it says. */
   *#load(history: number): Flow<boolean> {
-    const deadlineMs = this.#events.nowMs + loadDeadlineMs
-    const current = yield* this.#store.revision(deadlineMs)
+    const current = yield* this.#store.revision(this.#events.nowMs + loadTimeoutMs)
     if (!current.ok) {
       this.#notice(current.error)
       return false
     }
     let at = Math.max(1, current.value.revision - history)
-    let kvs = yield* this.#store.all(objects, at, deadlineMs)
-    if (kvs === 'compacted') {
+    let state = yield* this.#read(at)
+    if (state === 'compacted') {
       at = current.value.revision
-      kvs = yield* this.#store.all(objects, at, deadlineMs)
+      state = yield* this.#read(at)
     }
-    if (typeof kvs === 'string') return false
+    if (typeof state === 'string') return false
     const first = this.#cache.revision === 0
-    this.#cache.reset(kvs, at)
+    this.#cache.reset(state, at)
     this.#readyRevision = current.value.revision
     this.#events.loaded(!first)
     this.#answerReached()
     return true
+  }
+
+  /** Each page gets the form in which it is kept before the next is read, so the objects are not in memory twice. */
+  *#read(revision: number): Flow<readonly Kept[] | 'compacted' | 'failed'> {
+    const state: Kept[] = []
+    const end = yield* this.#store.pages(objects, revision, loadTimeoutMs, page => {
+      for (const kv of page) state.push(this.#cache.kept(kv))
+    })
+    return end === 'done' ? state : end
   }
 
   /** Until the history it would need is gone. */

@@ -1,7 +1,8 @@
 // WatchCache: every object of the store, as of one revision, and the last events of each kind of object.
 //
 // Guarantee: the state and the histories are exactly those of the store at `revision`; events come in order, each once.
-// How fresh that is, is asked for elsewhere (feed.ts). Bounded: `historyEventsMax` events a cacher, and `historyBytesMax` bytes.
+// How fresh that is, is asked for elsewhere (feed.ts). Bounded: `historyEventsMax` events and `historyBytesMax` bytes a cacher, and
+// `allHistoryBytesMax` in all.
 //
 // Kinds come and go. What no kind claims is kept as it is stored, so that a cacher that comes later is filled at once; it is never more
 // than the store itself holds.
@@ -10,7 +11,7 @@ import sortedBtree from 'sorted-btree'
 import type { StoreEvent, StoreKeyValue, StoreWatchBatch } from '../../../../store/storage/index.js'
 import type { Kind } from '../../../kinds/index.js'
 import { type Catalogue, prefixOf, type Resource, registryRoot } from '../../resources/catalogue.js'
-import { type Entry, EntryFormat } from './entry.js'
+import { Entry, EntryFormat } from './entry.js'
 import { EntryIndex, type Indexed } from './entry-index.js'
 
 const BTree = sortedBtree.default
@@ -19,6 +20,9 @@ type Tree = InstanceType<typeof BTree<string, Entry>>
 export const historyEventsMax = 1024
 /** A definition of a custom kind may have a megabyte, and be patched again and again. */
 export const historyBytesMax = 64 * 1024 * 1024
+const allHistoryBytesMax = 2 * historyBytesMax
+/** The histories are added up whenever this much has been written. */
+const historyCheckBytes = 1 << 20
 /** Of one cacher. The one that was not used for longest makes room. */
 const indexesMax = 16
 const rangesPrefix = `${registryRoot}ranges/`
@@ -63,9 +67,18 @@ export class Cacher {
     return this.#entries.get(key)
   }
 
-  /** Its objects, as the store has them. */
-  get stored(): StoredObject[] {
-    return [...this.#entries.values()].map(entry => ({ key: entry.key, value: this.format.stored(entry), modRevision: entry.revision }))
+  get entries(): Iterable<Entry> {
+    return this.#entries.values()
+  }
+
+  get historyBytes(): number {
+    return this.#historyBytes
+  }
+
+  /** Returns the entry of a stored object, without a copy if this cacher has it. Undefined: it is no object of this kind. */
+  entryOf({ key, value, modRevision }: StoredObject): Entry | undefined {
+    const known = this.#entries.get(key)
+    return known?.revision === modRevision ? known : this.format.decode(key, value, modRevision)
   }
 
   get size(): number {
@@ -125,12 +138,10 @@ export class Cacher {
     return older
   }
 
-  load(kvs: Iterable<StoredObject>): void {
+  load(object: Kept): void {
     this.#indexes = []
-    for (const { key, value, modRevision } of kvs) {
-      const entry = this.format.decode(key, value, modRevision)
-      if (entry !== undefined) this.#put(key, entry.settle())
-    }
+    const entry = object instanceof Entry ? object.in(this.format) : this.entryOf(object)?.settle()
+    if (entry !== undefined) this.#put(entry.key, entry)
   }
 
   /** Forgets everything: what follows is as of that revision. */
@@ -169,8 +180,14 @@ export class Cacher {
     this.lastRevision = event.revision
     this.#history.push(event)
     this.#historyBytes += event.entry.keptBytes
+    this.trimHistory(historyBytesMax)
+    return event
+  }
+
+  /** Forgets the oldest events, but never the newest one. */
+  trimHistory(bytesMax: number): void {
     for (let count = this.#history.length - this.#first; count > 1; count--) {
-      if (count <= historyEventsMax && this.#historyBytes <= historyBytesMax) break
+      if (count <= historyEventsMax && this.#historyBytes <= bytesMax) break
       const oldest = this.#history[this.#first] as CacheEvent
       this.#history[this.#first++] = undefined
       this.#historyBytes -= oldest.entry.keptBytes
@@ -181,11 +198,12 @@ export class Cacher {
       this.#history = this.#history.slice(this.#first)
       this.#first = 0
     }
-    return event
   }
 }
 
 type StoredObject = Pick<StoreKeyValue, 'key' | 'value' | 'modRevision'>
+/** An object in the form in which the cache keeps it: an entry if a kind claims it. */
+export type Kept = Entry | StoredObject
 
 export class WatchCache {
   /** 0 until it was filled. */
@@ -193,8 +211,9 @@ export class WatchCache {
   /** Keys under `/registry/ranges/`: addresses and ports that are taken. */
   readonly taken = new Set<string>()
   readonly #byName = new Map<string, Cacher>()
-  readonly #unclaimed = new Map<string, StoredObject>()
+  readonly #unclaimed = new Map<string, Kept>()
   readonly #followers = new Map<string, ((cacher: Cacher) => void)[]>()
+  #uncheckedBytes = 0
 
   constructor(catalogue: Catalogue) {
     this.#claim(catalogue.all)
@@ -233,10 +252,10 @@ export class WatchCache {
       const cacher = new Cacher(stored)
       cacher.reset(this.revision)
       // Another version of the kind, or another schema: who watched it begins anew, from a state that is read anew.
-      if (known !== undefined) cacher.load(known.stored)
+      for (const entry of known?.entries ?? []) cacher.load(entry)
       for (const [key, one] of this.#unclaimed) {
         if (!key.startsWith(cacher.prefix)) continue
-        cacher.load([one])
+        cacher.load(one)
         this.#unclaimed.delete(key)
       }
       this.#byName.set(stored.storedUnder, cacher)
@@ -244,20 +263,25 @@ export class WatchCache {
   }
 
   #release(kind: Kind): void {
-    for (const one of this.#byName.get(kind.storedUnder)?.stored ?? []) this.#unclaimed.set(one.key, one)
+    for (const one of this.#byName.get(kind.storedUnder)?.entries ?? []) this.#unclaimed.set(one.key, one)
     this.#byName.delete(kind.storedUnder)
   }
 
-  reset(kvs: readonly StoreKeyValue[], revision: number): void {
+  /** Prepares an object for `reset`, and changes nothing. */
+  kept(kv: StoredObject): Kept {
+    return this.#cacherOfKey(kv.key)?.entryOf(kv)?.settle() ?? copyOf(kv)
+  }
+
+  reset(objects: readonly Kept[], revision: number): void {
     for (const cacher of this.cachers) cacher.reset(revision)
     this.taken.clear()
     this.#unclaimed.clear()
-    for (const kv of kvs) {
-      if (kv.key.startsWith(rangesPrefix)) this.taken.add(kv.key)
+    for (const object of objects) {
+      if (object.key.startsWith(rangesPrefix)) this.taken.add(object.key)
       else {
-        const cacher = this.#cacherOfKey(kv.key)
-        if (cacher !== undefined) cacher.load([kv])
-        else this.#keep(kv)
+        const cacher = this.#cacherOfKey(object.key)
+        if (cacher !== undefined) cacher.load(object)
+        else this.#unclaimed.set(object.key, object)
       }
     }
     this.revision = revision
@@ -275,19 +299,30 @@ export class WatchCache {
       }
       const cacher = this.#cacherOfKey(stored.kv.key)
       if (cacher === undefined) {
-        if (stored.type === 'put') this.#keep(stored.kv)
-        else this.#unclaimed.delete(stored.kv.key)
+        if (stored.type === 'delete') this.#unclaimed.delete(stored.kv.key)
+        else if (stored.kv.key.startsWith(registryRoot)) this.#unclaimed.set(stored.kv.key, copyOf(stored.kv))
         continue
       }
       const event = cacher.apply(stored)
-      if (event !== undefined) changed(cacher, event)
+      if (event === undefined) continue
+      changed(cacher, event)
+      this.#uncheckedBytes += event.entry.keptBytes
     }
+    if (this.#uncheckedBytes >= historyCheckBytes) this.#boundHistories()
     if (batch.revision > known) this.revision = batch.revision
   }
 
-  #keep({ key, value, modRevision }: StoredObject): void {
-    // A copy, as an entry has one: a view would keep all that came with it alive.
-    if (key.startsWith(registryRoot)) this.#unclaimed.set(key, { key, value: new Uint8Array(value), modRevision })
+  /** The largest history makes room, so kinds with small objects keep theirs. */
+  #boundHistories(): void {
+    this.#uncheckedBytes = 0
+    const cachers = [...this.cachers].sort((a, b) => b.historyBytes - a.historyBytes)
+    let excess = cachers.reduce((sum, { historyBytes }) => sum + historyBytes, 0) - allHistoryBytesMax
+    for (const cacher of cachers) {
+      if (excess <= 0) return
+      const before = cacher.historyBytes
+      cacher.trimHistory(before - excess)
+      excess -= before - cacher.historyBytes
+    }
   }
 
   #cacherOfKey(key: string): Cacher | undefined {
@@ -301,6 +336,9 @@ export class WatchCache {
     return two < 0 ? undefined : this.#byName.get(key.slice(start, two))
   }
 }
+
+/** A view would keep alive all that came in the same message. */
+const copyOf = ({ key, value, modRevision }: StoredObject): StoredObject => ({ key, value: new Uint8Array(value), modRevision })
 
 /** The first key after all that start with `prefix`, which ends with '/'. */
 export const prefixEnd = (prefix: string): string => `${prefix.slice(0, -1)}0`

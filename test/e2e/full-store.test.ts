@@ -1,0 +1,182 @@
+// A cluster that is filled with large objects: it rejects more, goes on, restarts, is backed up, and takes writes again after deletes.
+//
+// `npm test` gives it a small quota. With KABUKI_LONG it has the default quota of 2 GiB, and needs 12 GB of memory.
+
+import { randomBytes } from 'node:crypto'
+import { readFileSync, rmSync } from 'node:fs'
+import { get } from 'node:https'
+import t, { type Test } from 'tap'
+import { readKubeconfig } from '../../lib/cluster/index.js'
+import { type ApiError, Client, type KubernetesObject } from '../../lib/testing/index.js'
+import { command, runNode, TestCluster, until } from './cluster.js'
+
+const isLong = process.env.KABUKI_LONG !== undefined
+const args = isLong ? [] : [`--store-quota-bytes=${16 << 20}`, `--thread-memory-bytes=${512 << 20}`, '--nodes=1', '--stores=1']
+const quotaMib = isLong ? 2048 : 16
+const timeout = isLong ? 3_600_000 : 600_000
+const writers = 4
+const namespace = 'heavy'
+
+/** Random, so that the store cannot pack it. */
+const secret = (name: string): KubernetesObject => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name, namespace },
+  data: { blob: randomBytes(200_000).toString('base64') }
+})
+/** The store packs it to almost nothing, and its readers unpack it. */
+const configMap = (name: string): KubernetesObject => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name, namespace },
+  data: { text: 'x'.repeat(266_000) }
+})
+const crate = (name: string): KubernetesObject => ({ ...secret(name), apiVersion: 'example.com/v1', kind: 'Crate' })
+
+/** Each of these starts a controller that reads Secrets, or needs a write to go away. */
+const neighbours = `
+{apiVersion: v1, kind: Namespace, metadata: {name: ${namespace}}}
+---
+{apiVersion: v1, kind: ResourceQuota, metadata: {name: many, namespace: ${namespace}}, spec: {hard: {count/crates.example.com: 1M}}}
+---
+{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web}, spec: {defaultBackend: {service: {name: web, port: {number: 80}}}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: web, image: nginx}]}}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: crates.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {kind: Crate, plural: crates}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]`
+
+let cluster = await TestCluster.up({ args })
+let client = new Client(cluster.kubeconfig)
+const { dataDir } = cluster
+t.teardown(async () => {
+  client.close()
+  await cluster.end()
+  for (const suffix of ['', '.snap', '.restored']) rmSync(dataDir + suffix, { recursive: true, force: true })
+})
+t.setTimeout(timeout)
+
+/** Creates objects until one is rejected for the quota. A busy machine may also let a write time out. */
+async function fill(make: (name: string) => KubernetesObject, prefix: string) {
+  const names: string[] = []
+  let rejection: ApiError | undefined
+  let next = 0
+  const write = async (): Promise<void> => {
+    while (rejection === undefined && next < 5 * quotaMib) {
+      const name = `${prefix}-${next++}`
+      try {
+        await client.create(make(name))
+        names.push(name)
+      } catch (error) {
+        if (![429, 503, 504].includes((error as ApiError).status)) rejection = error as ApiError
+      }
+    }
+  }
+  await Promise.all(Array.from({ length: writers }, write))
+  return { names, rejection }
+}
+
+/** Returns the length of a whole list, without keeping it. */
+function listedBytes(accept: string): Promise<number> {
+  const { server, ...tls } = readKubeconfig(cluster.kubeconfig)
+  return new Promise((resolve, reject) => {
+    get(`${server.origin}/api/v1/namespaces/${namespace}/secrets?resourceVersion=0`, { ...tls, headers: { accept } }, response => {
+      let bytes = 0
+      response.on('data', chunk => (bytes += chunk.length))
+      response.on('end', () => resolve(bytes)).on('error', reject)
+    }).on('error', reject)
+  })
+}
+
+async function missingOf(names: readonly string[]): Promise<string[]> {
+  const table = await cluster.kubectlOk('get', 'secrets', '-n', namespace, '--no-headers')
+  const listed = new Set(table.split('\n').map(line => line.split(' ')[0]))
+  return names.filter(name => !listed.has(name))
+}
+
+const alarms = async (): Promise<unknown[]> => [...new Set((await cluster.status()).actors.flatMap(({ alarms }) => alarms ?? []))]
+
+/** A step after which no actor has restarted. */
+function step(title: string, run: (t: Test) => Promise<void>): void {
+  t.test(title, { timeout }, async t => {
+    await run(t)
+    const { actors, memory } = await cluster.status()
+    const restarted = actors.filter(({ actor, restarts }) => restarts > 0 && actor !== 'controller').map(({ address }) => address)
+    t.strictSame(restarted, [], 'nothing has restarted')
+    const peak = process.platform === 'linux' && /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${cluster.process.pid}/status`, 'utf8'))?.[1]
+    t.comment(`resident: ${Math.round(memory.rssBytes / 2 ** 20)} MiB, at most ${Math.round(Number(peak) / 1024)} MiB`)
+  })
+}
+
+let secrets: string[] = []
+
+step('at its quota it rejects writes as etcd does, and says what to do', async t => {
+  await client.apply(neighbours)
+  await cluster.kubectlOk('wait', 'pod/web', '--for=condition=Ready')
+  const { names, rejection } = await fill(secret, 'secret')
+  secrets = names
+  t.equal(rejection?.status, 500)
+  t.match(rejection?.message, `etcdserver: mvcc: database space exceeded: the store has reached its quota of ${quotaMib} MiB. Delete`)
+  t.ok(names.length * 268_000 > 0.9 * quotaMib * 2 ** 20, `${names.length} Secrets had room`)
+  // Writes that were under way counted, too, so a few more may fit.
+  await until('status shows the alarm', async () => {
+    await client.create(secret(`last-${randomBytes(4).toString('hex')}`)).catch(() => undefined)
+    return (await alarms()).includes('NOSPACE')
+  })
+  t.match((await cluster.kubectl('create', 'configmap', 'small')).stderr, /^error: .*database space exceeded/)
+  await t.rejects(client.patch({ ...secret('secret-0'), data: { more: 'AAAA'.repeat(5_000) } }), /database space exceeded/)
+})
+
+step('reads, lists and deletes go on', async t => {
+  t.strictSame(await missingOf(secrets), [])
+  t.ok((await listedBytes('application/json')) > secrets.length * 266_000)
+  t.ok((await listedBytes('application/vnd.kubernetes.protobuf')) > secrets.length * 200_000)
+  t.match(await cluster.kubectlOk('delete', 'pod', 'web'), 'deleted', 'a graceful deletion is an update first')
+})
+
+step('updates of the same size go on, and their history stays within the budget', async () => {
+  for (let count = 0; count < (isLong ? 3_000 : 10); count++) await client.patch(secret(`secret-${count % 10}`))
+})
+
+step('it restarts, and has all that it acknowledged', async t => {
+  client.close()
+  await cluster.end('SIGKILL')
+  cluster = await TestCluster.up({ args, dataDir })
+  client = new Client(cluster.kubeconfig)
+  t.comment(`up after ${Math.round(cluster.startMs / 1000)} s`)
+  t.strictSame(await missingOf(secrets), [])
+  await t.rejects(client.create(secret('more')), /database space exceeded/)
+})
+
+step('it is backed up', async t => {
+  const { keys } = JSON.parse(await cluster.kabukiOk('store', 'save', `${dataDir}.snap`, '-o', 'json'))
+  t.ok(keys > secrets.length)
+  const words = ['store', 'restore', `${dataDir}.snap`, '--data-dir', `${dataDir}.restored`, '--stores', '1', '-o', 'json']
+  t.equal(JSON.parse((await runNode([command, ...words])).stdout).keys, keys)
+})
+
+step('deletes make room, and other kinds fill it in the same way', async t => {
+  for (const make of [configMap, crate]) {
+    const { kind } = make('any')
+    const deleted = secrets.splice(-Math.floor(secrets.length / 8))
+    for (const name of deleted) await client.delete({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace } })
+    await until('the alarm ends', async () => (await alarms()).length === 0)
+    const { names, rejection } = await fill(make, 'other')
+    t.match(rejection?.message, 'database space exceeded', kind)
+    t.ok(
+      Math.abs(names.length - deleted.length) <= 2 + deleted.length / 10,
+      `${names.length} of ${kind} in place of ${deleted.length} Secrets`
+    )
+  }
+})
+
+step('its namespace can be deleted', async t => {
+  await cluster.kubectlOk('delete', 'namespace', namespace)
+  t.match(await cluster.kubectlOk('create', 'configmap', 'small'), 'created')
+})
