@@ -1,20 +1,15 @@
 // The options of `kabuki chaos run`.
 
 import { type Command, InvalidArgumentError } from 'commander'
-import { catalogueNamesOf, FaultError, readFaultNames } from '../../../lib/faults/index.js'
+import { catalogueNamesOf, readFaultNames } from '../../../lib/faults/index.js'
 import { liveFaultKinds } from '../../../lib/proof/live/index.js'
 import { type Probe, readProbe } from '../../../lib/proof/probe/index.js'
 import { count, dataDir, filePath, length, output } from '../../arguments.js'
 import type { ExperimentOptions } from './experiment.js'
 import { type ChaosRunOptions, chaosRun } from './run.js'
 
-function faultKinds(text: string): readonly string[] {
-  try {
-    return readFaultNames(text, { own: liveFaultKinds, whyNot: name => `only \`kabuki sim\` draws ${name}` })
-  } catch (error) {
-    throw error instanceof FaultError ? new InvalidArgumentError(error.message) : error
-  }
-}
+const faultKinds = (text: string): readonly string[] =>
+  readFaultNames(text, { own: liveFaultKinds, whyNot: name => `only \`kabuki sim\` takes ${name}` })
 
 const probesMax = 8
 
