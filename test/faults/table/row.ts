@@ -55,9 +55,10 @@ export async function runRow(cluster: Subject, row: Row, aim: Aim, isTimed: bool
     await cluster.inject({ ...short, targets: [...(targets.length > 0 ? [targets.join(',')] : []), ...(row.also ?? [])] })
     await cluster.sleep(2 * shortMs)
     await row.afterwards?.(cluster, hit)
+    // A pod that fails its liveness probe is well for a moment after each restart, so the fault only has to show again.
     const [name = ''] = hit
-    if (await becomes(cluster, () => row.isWell(cluster, name), recoveryMs))
-      throw new Error(`a short fault has ended the long one on ${name}`)
+    await becomes(cluster, () => row.isWell(cluster, name), recoveryMs)
+    await expect([name], false, 'is well since a short fault has ended')
   }
   // Members that are both needed cannot be told apart by a write.
   const others = [...spared, ...victims.filter(name => !hit.includes(name) && !name.startsWith('control-'))]
