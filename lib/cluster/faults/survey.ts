@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerManagerProtocol, SupervisorProtocol } from '../../../actors/roster.js'
 import { isStrange, type PartInfo, type PodInfo, podInfoOf, type Topology, type Wanted } from '../../faults/index.js'
-import { type Parts, placeOf, type Targets } from '../../faults/threads/index.js'
+import type { Parts, Targets } from '../../faults/threads/index.js'
 import type { ApiRef } from '../../kubernetes/client/index.js'
 import { clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
@@ -106,7 +106,7 @@ export class Survey {
     const leaders = new Set(elected.map(actor => this.#leaderOf(all.filter(part => part.actor === actor))))
     return all.map(one => {
       const { address, actor, parent } = one
-      const part = { ...placeOf(one), role: actor.split(':')[0] as string, state: this.#states.stateOf(address) }
+      const part = { ...this.#targets.placeOf(one), role: actor.split(':')[0] as string, state: this.#states.stateOf(address) }
       if (actor === 'controller') return { ...part, role: address.slice(address.indexOf('/') + 1), leads: leaders.has(parent) }
       const standing = actor === 'store' ? facts.of(address)?.role : undefined
       return { ...part, ...(elected.includes(actor) && { leads: leaders.has(address) }), ...(typeof standing === 'string' && { standing }) }

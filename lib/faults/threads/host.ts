@@ -14,7 +14,7 @@ import {
 } from '../index.js'
 import { Parts } from './parts.js'
 import { runSteps } from './real-steps.js'
-import { type Cast, placeOf } from './targets.js'
+import type { Cast } from './targets.js'
 
 /** What applies each kind of condition. It is called only when that kind has changed. */
 export type Imposers = { readonly [Field in keyof Conditions]?: (value: Conditions[Field], before: Conditions[Field]) => unknown }
@@ -51,7 +51,7 @@ export class ThreadsHost implements FaultHost {
     const { parts } = this
     return {
       machines: parts.targets.machines().map(name => ({ name, isNode: false, hasDisk: true })),
-      parts: parts.targets.parts().map(part => ({ ...placeOf(part), role: part.actor, state: parts.stateOf(part.address) })),
+      parts: parts.targets.parts().map(part => ({ ...parts.targets.placeOf(part), role: part.actor, state: parts.stateOf(part.address) })),
       pods: []
     }
   }

@@ -20,7 +20,7 @@ import {
   pausesOf,
   supervisorOrders
 } from '../index.js'
-import { type Cast, placeOf, type Target, Targets } from './targets.js'
+import { type Cast, type Target, Targets } from './targets.js'
 
 type Kill = Extract<Act, { readonly act: 'kill' }>
 
@@ -99,7 +99,9 @@ export class Parts {
   /** Kills the silent actors whose power is back. Only then do the others learn of their death. */
   async #restorePower(): Promise<void> {
     const { where } = this.#cast.runtime
-    const back = where.parts.filter(part => where.isSilent(part.address) && !hasEffect(this.#conditions.parts, placeOf(part), 'hasNoPower'))
+    const back = where.parts.filter(
+      part => where.isSilent(part.address) && !hasEffect(this.#conditions.parts, this.targets.placeOf(part), 'hasNoPower')
+    )
     const isWhole = ({ thread }: Part): boolean => this.#hasNoPower(thread)
     const threads = [...new Set(back.filter(isWhole).map(({ thread }) => thread))]
     const actors = back.filter(part => !isWhole(part)).map(({ address }) => address)
@@ -117,7 +119,7 @@ export class Parts {
     const { runtime } = this.#cast
     const { where } = runtime
     const before = this.#pauses
-    const { threads, actors } = pausesOf(this.#conditions.parts, this.targets.parts().map(placeOf))
+    const { threads, actors } = pausesOf(this.#conditions.parts, this.targets.parts().map(this.targets.placeOf))
     this.#pauses = { threads, actors }
     const pauseActor = (actor: string): Promise<void> =>
       this.#onceStarted(actor, async () => !this.isPaused(actor) || where.isSilent(actor) || (await runtime.pauseActor(actor)))
@@ -167,7 +169,7 @@ export class Parts {
       const { parts } = this.targets.named(name)
       const states = parts.map(({ address }) => this.stateOf(address))
       if (states.includes('running') || states.includes('paused')) return false
-      return states.includes('down') && !parts.some(part => hasEffect(this.#told, placeOf(part), 'isDown'))
+      return states.includes('down') && !parts.some(part => hasEffect(this.#told, this.targets.placeOf(part), 'isDown'))
     }
     for (const untilMs = performance.now() + startMsMax; isRestarting() && performance.now() < untilMs; ) await sleep(lookMs)
   }

@@ -78,6 +78,13 @@ export class Targets {
     return parent === this.#cast.supervisorOf(machineOf(address))
   }
 
+  /** A parent on the same machine is a manager or starts containers, unless it is the machine's supervisor. */
+  readonly placeOf = (part: Part): Placed => {
+    const { address, actor, thread, parent } = part
+    if (this.isComponent(part) || machineOf(parent) !== machineOf(address) || machineOf(address) === 'root') return { address, thread }
+    return actor === 'controller' ? { address, thread, manager: parent } : { address, thread, parent }
+  }
+
   /** `from>to`, both ways, between two machines or between one and all others. Throws if one of them is none. */
   ways(a: string, b: string | undefined): string[] {
     const machines = this.machines()
@@ -121,12 +128,6 @@ export class Targets {
     this.#index = { running, components, parts, machines, onMachine, inThread }
     return this.#index
   }
-}
-
-/** A parent on the same machine is a manager or starts containers. Supervisors are on `root`. */
-export function placeOf({ address, actor, thread, parent }: Part): Placed {
-  if (machineOf(parent) !== machineOf(address) || machineOf(address) === 'root') return { address, thread }
-  return actor === 'controller' ? { address, thread, manager: parent } : { address, thread, parent }
 }
 
 function grouped(parts: readonly Part[], keyOf: (part: Part) => string): Map<string, Part[]> {
