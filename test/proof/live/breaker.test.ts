@@ -70,6 +70,7 @@ function listing(faults, onFault = () => undefined) {
     if (method === 'faults') return { faults }
     calls.push(`${params.action} ${params.action === 'heal' ? faults.find(({ id }) => id === params.targets[0])?.targets : params.targets}`)
     if (params.action !== 'heal') faults.push({ id: params.id, fault: params, targets: params.targets })
+    else faults = faults.filter(({ id }) => id !== params.targets[0])
     onFault()
   }
   return { calls, call }
@@ -83,12 +84,11 @@ t.test('told to stop while a fault begins, it ends that one and begins no other'
   t.strictSame(target.calls, ['pause worker-1', 'heal worker-1'])
 })
 
-t.test('it neither heals nor takes over what somebody else broke', async t => {
+t.test('its faults stack on those of somebody else, and it heals only its own', async t => {
   const theirs = (action, name) => ({ id: action, fault: { action, targets: [name] }, targets: [name] })
-  const target = listing([theirs('cut', 'worker-1'), theirs('pause', 'worker-2/kubelet')])
-  const breaker = new Breaker(target)
-  const plan = [drawn('cut', 'control-0'), drawn('kill', 'worker-2'), drawn('kill', 'worker-1')]
-  await breaker.run(plan, 1, new AbortController().signal)
-  t.strictSame(target.calls, ['kill worker-1', 'heal worker-1'])
-  t.strictSame(breaker.refused, plan.slice(0, 2))
+  const faults = [theirs('cut', 'worker-1'), theirs('pause', 'worker-2/kubelet')]
+  const target = listing([...faults])
+  await new Breaker(target).run([drawn('cut', 'worker-1'), drawn('kill', 'worker-2')], 1, new AbortController().signal)
+  t.strictSame(target.calls, ['cut worker-1', 'kill worker-2', 'heal worker-1', 'heal worker-2'])
+  t.strictSame((await target.call({ method: 'faults', params: {} })).faults, faults)
 })
