@@ -22,11 +22,8 @@ export interface DashboardProtocol extends HttpOwner {
   place(): SocketAddress
   /** Whoever comes with that word is led to the page, once. */
   expect(visitor: { readonly ticket: string }): void
-  done(action: DoneAction): void
+  done(action: ActionRecord): void
 }
-
-/** Somebody did that to the cluster, so long ago. */
-type DoneAction = Omit<ActionRecord, 'what' | 'atUs'> & { readonly agoMs: number }
 
 export interface DashboardArgs {
   /** The first part of the path of whoever may see it. */
@@ -77,7 +74,7 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, State, 'look'> =
       return later
     },
     expect: (_ctx, { server }, { ticket }) => server.expect(ticket),
-    done: (_ctx, { witness }, action) => tell(witness, action),
+    done: (_ctx, { witness }, action) => witness.tell([action]),
     httpRequest: (_ctx, { server }, request) => server.request(request),
     httpClosed: (_ctx, { server }, { id }) => server.gone(id),
     httpStalled: () => undefined // Every piece waits until it is taken.
@@ -95,16 +92,12 @@ function* listen(ctx: Context<DashboardProtocol, 'look'>, state: State): Flow<vo
   ctx.show({ ready: true, pages: 0 })
 }
 
-function tell(witness: Witness, { agoMs, ...action }: DoneAction): void {
-  witness.tell([{ what: 'deed', atUs: Math.max(0, witness.clock.nowUs() - Math.round(agoMs * 1000)), ...action }])
-}
-
 /** What was done before it ran. */
 function* learnActions(ctx: Context<DashboardProtocol, 'look'>, { witness }: State, socket: string): Flow<void> {
   while (!witness.hasLooked) yield* sleep('real', waitMs)
   const call = { socket, method: 'deeds', params: {}, timeoutMs: controlTimeoutMs }
   const answer = yield* ask(ctx.port(controlPort), controlTimeoutMs, 'request', call)
-  if (answer.ok) for (const action of answer.value as readonly DoneAction[]) tell(witness, action)
+  if (answer.ok) witness.tell(answer.value as readonly ActionRecord[])
 }
 
 function* storesPlaced(supervisor: Ref<SupervisorProtocol>): Flow<readonly StoreRef[]> {

@@ -30,15 +30,22 @@ const keyOf = ({ atUs, text }: Sentence): string => `${atUs} ${text}`
 /** The last line says whether all is well, and it also knows of the faults that are in force. */
 const isVerdict = ({ text }: Sentence): boolean => text.startsWith('Everything is as asked for')
 
-export function milestoneLines({ isHarm, fromUs, untilUs, noticedUs, leader, writeUs }: FaultAccount): string[] {
+/** That something did not happen is said only if the fault could have caused it. */
+export function milestoneLines({ isHarm, mayElect, mayBeNoticed, fromUs, untilUs, noticedUs, leader, write }: FaultAccount): string[] {
   const after = (us: number): string => `after ${duration(us - fromUs)}`
-  const noticed = noticedUs === undefined ? 'not noticed: no election, and no node or workload was marked' : `noticed ${after(noticedUs)}`
-  return [
-    ...(isHarm ? [noticed] : []),
-    leader === undefined ? 'no new leader' : `new leader ${after(leader.atUs)}: ${leader.address}`,
-    writeUs === undefined ? `no write was seen in ${duration(untilUs - fromUs)}` : `first write ${after(writeUs)}`
-  ]
+  const lines: string[] = []
+  if (isHarm && noticedUs !== undefined) lines.push(`noticed ${after(noticedUs)}`)
+  else if (mayBeNoticed) lines.push('not noticed: no election, and no node or workload was marked')
+  if (leader !== undefined) lines.push(`new leader ${after(leader.atUs)}: ${leader.address}`)
+  else if (mayElect) lines.push('no new leader')
+  const reason = write.failure === undefined ? '' : `: ${printableLine(write.failure)}`
+  if (write.atUs !== undefined && write.isConcerned) lines.push(`first write ${after(write.atUs)}`)
+  if (write.atUs === undefined && (write.isConcerned || reason !== ''))
+    lines.push(`no write succeeded in ${duration(untilUs - fromUs)}${reason}`)
+  return lines
 }
+
+export const lagLine = (lagMs: number): string => `this report is ${duration(Math.round(lagMs / 1000) * 1e6)} behind the cluster`
 
 /** `inForce`: the ids of the faults that have not ended. */
 export function verdictLines({ fromUs, untilUs, wellUs, problems, earlierProblems }: FaultAccount, inForce: readonly string[]): string[] {
@@ -56,13 +63,13 @@ function problemLines(problems: readonly Problem[]): string[] {
 
 /** What did not happen is null. */
 export function storyJson(account: FaultAccount): object {
-  const { fromUs, untilUs, noticedUs, leader, writeUs, wellUs, sentences, problems, earlierProblems } = account
+  const { fromUs, untilUs, noticedUs, leader, write, wellUs, sentences, problems, earlierProblems } = account
   const afterMs = (us: number | undefined): number | null => (us === undefined ? null : (us - fromUs) / 1000)
   return {
     noticedAfterMs: afterMs(noticedUs),
     newLeaderAfterMs: afterMs(leader?.atUs),
     newLeader: leader?.address ?? null,
-    firstWriteAfterMs: afterMs(writeUs),
+    firstWriteAfterMs: afterMs(write.atUs),
     allWellAfterMs: afterMs(wellUs),
     waitedMs: afterMs(untilUs),
     story: sentences.filter(one => !isVerdict(one)).map(({ atUs, text }) => ({ afterMs: afterMs(atUs), text })),

@@ -106,6 +106,7 @@ t.test('in a browser each view shows what kubectl and status say', unlessChromiu
       .filter({ hasText: `ready on ${spec.nodeName}` })
       .waitFor()
   const slider = tab.getByRole('slider', { name: 'Moment looked at' })
+  await until('the past is loaded', async () => (await slider.getAttribute('min')) === '0')
   await slider.fill((await slider.getAttribute('min')) ?? '')
   await tab.getByText('0 found').waitFor() // As it was then.
   await tab.getByRole('button', { name: 'Back to now' }).click()

@@ -26,6 +26,18 @@ t.test('a cluster with a workload', { skip, timeout: 600_000 }, async t => {
     await until('up has told it', async () => /new leader after .*\nfirst write after .*\nall well after/.test(cluster.output))
   })
 
+  await t.test('the first write is one through the API', async t => {
+    for (const fault of ['kill apiserver', 'pause apiserver', 'cut control-0', 'pause control-1,control-2', 'api --fail 503']) {
+      const { said } = await chaos(`${fault} --for 2s --wait`)
+      t.ok(said.firstWriteAfterMs >= 1_990, `${fault}: not while it is in force`)
+    }
+  })
+
+  await t.test('--wait does not use up a rule', async t => {
+    const { said } = await chaos('api --user kubernetes-admin --fail 500 --times 1 --wait --timeout 1s')
+    t.match((await chaos(`heal ${said.id}`)).said.done, /never fired/)
+  })
+
   await t.test('--wait writes by itself, and a full store refuses that too', async t => {
     await chaos('fill-disk control-0,control-1,control-2') // Before: a write that is under way as the disks fill may still pass.
     const { said } = await chaos('pause worker-1/kube-proxy --wait --timeout 1s')

@@ -40,7 +40,8 @@ const host = new TestHost({
   trace: port('trace', { next: () => ({ records: told.splice(0), isMore: false }), watch: () => undefined }),
   control: port('control', {
     request(_ctx: any, _state: any, call: any) {
-      if (call.method === 'deeds') return [{ deed: 'kill', text: 'You did it', targets: ['a'], isHarm: true, agoMs: 1_000 }]
+      if (call.method === 'deeds')
+        return [{ what: 'deed', deed: 'kill', text: 'You did it', targets: ['a'], isHarm: true, atUs: 4_000_000 }]
       deeds.push(call)
       return call.params.targets[0] === 'nobody' ? refuse('refused', 'there is no nobody') : { done: 'killed it' }
     }
@@ -124,6 +125,7 @@ t.test('who may ask for what', async t => {
     [`${home}../schemas.json`, {}, 404, /no such page/],
     [`${home}..%2fschemas.json`, {}, 404, /no such page/],
     [`${home}nope.js`, {}, 404, /no such page/],
+    [`${home}stream?since=x`, {}, 400, /since must be/],
     [`${home}trace?for=x`, {}, 400, /for how long/],
     [`${home}deed`, { method: 'POST', fault: 'too large' }, 413, /too much/],
     [`${home}deed`, { method: 'POST', body: Buffer.from('{') }, 400, /in JSON/],
@@ -211,6 +213,21 @@ t.test('however much happens, each object is told once and in order', async t =>
     times,
     [...times].sort((a, b) => a - b)
   )
+})
+
+t.test('a stream can start at the present, and the past comes in a second request', async t => {
+  const wholesOf = (id: number) => new StreamReader().take(sent.get(id)?.text ?? '')
+  const versionsIn = (id: number): number[] =>
+    wholesOf(id).flatMap(({ records }) => records.flatMap((one: any) => (one.key === 'configmaps/default/busy' ? [one.object.n] : [])))
+  const whole = ask(`/${token}/stream`)
+  for (const n of [1, 2, 3]) put('configmaps/default/busy', configMap('busy', { n }))
+  await until('all versions', async () => versionsIn(whole).length === 3)
+  const present = ask(`/${token}/stream?since=now`)
+  const { mark } = await until('the snapshot', async () => wholesOf(present).find(({ untilUs }) => untilUs !== undefined))
+  t.strictSame(versionsIn(present), [3])
+  const [past, unknown] = [ask(`/${token}/stream?before=${mark}`), ask(`/${token}/stream?before=other.1`)]
+  await until('the past', async () => sent.get(past)?.ended && sent.get(unknown)?.aborted)
+  t.strictSame([versionsIn(past), wholesOf(past).at(-1)?.mark], [[1, 2, 3], mark])
 })
 
 t.test('who does not read is sent one piece, and the others all', async t => {

@@ -1,7 +1,7 @@
 // What a running cluster keeps of its last minutes, what it leaves out, and how a browser goes on after an interruption.
 
 import t from 'tap'
-import { fairShare, History, markLine, StreamReader } from '../../lib/page/stream/index.js'
+import { fairShare, History, Lag, markLine, StreamReader } from '../../lib/page/stream/index.js'
 import { TraceReader, traceLine } from '../../lib/runtime/trace/index.js'
 
 const head = { what: 'trace', version: 1, source: 'cluster', title: 'a test', beganMs: 0 }
@@ -88,6 +88,32 @@ t.test('of what was before, events come last', async t => {
     readBack(history.base().join('')).map(({ key }) => key),
     ['pods/default/a', 'pods/default/b', 'events/default/a', 'events/default/b']
   )
+})
+
+t.test('a snapshot has the state at one moment and all later changes, however long the past is', async t => {
+  const history = new History({ lengthMax: 1e6, ageMsMax: 50, messagesPerSecondMax: 100 })
+  const down = (actor: string): any => ({ what: 'actor', atUs: 0, address: actor, actor, thread: '', state: 'down', reason: '', facts: {} })
+  history.add(0, [down('store'), down('container'), object('gone', 0)])
+  for (let at = 1; at <= 100; at++) history.add(at, [object('a', at), message(at), ...(at === 70 ? [object('gone', at, null)] : [])], at)
+  const snapshot = (us: number) => readBack(history.snapshot(us).join('')).map(({ key, address, atUs }) => `${key ?? address} ${atUs}`)
+  t.strictSame(snapshot(101), ['store 0', 'a 100'], 'a component that is down stays in it')
+  t.strictSame(snapshot(99), ['store 0', 'a 98', 'a 99', 'a 100'])
+  t.hasStrict(readBack(history.before(history.next - 1).join('')).slice(-2), [{ key: 'a', atUs: 99 }, { id: 99 }])
+  t.strictSame([history.knownUsBefore(history.next - 1), history.knownUsBefore(history.next)], [99, 100])
+})
+
+t.test('a reader knows its lag, whoever is slow', async t => {
+  const lag = new Lag()
+  const take = (sentMs: number, untilMs: number, nowMs: number): number | undefined => {
+    lag.take({ isAnew: false, sentUs: sentMs * 1000, untilUs: untilMs * 1000 }, nowMs)
+    return lag.msAt(nowMs)
+  }
+  lag.take({ isAnew: true, sentUs: 1_000_000 }, 0)
+  t.equal(lag.msAt(0), undefined, 'the snapshot is loading')
+  t.equal(take(2_000, 2_000, 1_000), 0)
+  t.equal(take(6_000, 2_000, 5_000), 4_000, 'the server')
+  t.equal(take(7_000, 7_000, 11_000), 5_000, 'the reader')
+  t.equal(lag.msAt(20_000), 14_000, 'a silent connection')
 })
 
 t.test('what stands before a mark is taken whole or not at all', async t => {

@@ -1,9 +1,11 @@
 // Follower: reads what a running cluster tells its page, for as long as a story is told. It comes back after an interruption.
+// It starts with a snapshot, so the age of the cluster costs it nothing.
 
 import { get, type IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { StreamReader } from '../../../lib/page/stream/index.js'
+import { Lag, lagMsMax, StreamReader } from '../../../lib/page/stream/index.js'
 import { Aftermath } from '../../../lib/page/views/index.js'
+import { lagLine } from '../../format/story.js'
 
 const retryMs = 200
 
@@ -12,10 +14,32 @@ export class Follower {
   /** Why the stream does not come; empty while it does. */
   failure = ''
   readonly #stopping = new AbortController()
+  readonly #lag = new Lag()
   #mark = ''
+  #sinceUs: number | undefined
+  #wasLagging = false
 
-  constructor(page: string) {
+  /** `sinceUs`: the moment of the trace at which it starts; by default, the present. */
+  constructor(page: string, sinceUs?: number) {
+    this.#sinceUs = sinceUs
     void this.#follow(page)
+  }
+
+  /** It has every state up to this moment of the trace. Undefined: the snapshot is still loading. */
+  get knownUs(): number | undefined {
+    return this.#lag.untilUs
+  }
+
+  get lagMs(): number | undefined {
+    return this.#lag.msAt(performance.now())
+  }
+
+  /** A warning when it starts to lag, and again beside the verdict. */
+  lagLines(isLast: boolean): string[] {
+    const { lagMs = 0 } = this
+    const isDue = isLast || !this.#wasLagging
+    this.#wasLagging = lagMs > lagMsMax
+    return this.#wasLagging && isDue ? [lagLine(lagMs)] : []
   }
 
   stop(): void {
@@ -25,7 +49,8 @@ export class Follower {
   async #follow(page: string): Promise<void> {
     const { signal } = this.#stopping
     while (!signal.aborted) {
-      await this.#read(new URL(`stream?after=${encodeURIComponent(this.#mark)}`, page), signal).catch((error: Error) => {
+      const url = new URL(`stream?since=${this.#sinceUs ?? 'now'}&after=${encodeURIComponent(this.#mark)}`, page)
+      await this.#read(url, signal).catch((error: Error) => {
         this.failure = error.message
       })
       await sleep(retryMs, undefined, { signal }).catch(() => undefined)
@@ -39,9 +64,15 @@ export class Follower {
     this.failure = ''
     const reader = new StreamReader()
     for await (const text of answer as AsyncIterable<string>) {
-      for (const { records, mark, isAnew } of reader.take(text)) {
-        if (isAnew) this.aftermath = new Aftermath()
+      for (const whole of reader.take(text)) {
+        const { records, mark, isAnew, sinceUs } = whole
+        if (isAnew) {
+          this.aftermath = new Aftermath()
+          this.aftermath.chronicle.startAt(sinceUs ?? 0)
+          this.#sinceUs ??= sinceUs
+        }
         this.aftermath.add(records)
+        this.#lag.take(whole, performance.now())
         this.#mark = mark
       }
     }

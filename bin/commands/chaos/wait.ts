@@ -1,8 +1,9 @@
 // kabuki chaos … --wait: injects a fault, and tells what comes of it until all is well again or the time is up.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { FirstWrite } from '../../../lib/cluster/index.js'
 import type { Fault, FaultList, Injected } from '../../../lib/faults/index.js'
-import type { ClusterStatus } from '../../../lib/kubernetes/health/index.js'
+import { lagMsMax } from '../../../lib/page/stream/index.js'
 import { type FaultAccount, isSettled } from '../../../lib/page/views/index.js'
 import { milestoneLines, StoryLines, storyJson, verdictLines } from '../../format/story.js'
 import { Interruption } from '../../interruption.js'
@@ -17,9 +18,7 @@ export interface WaitOptions extends CommandOptions {
 /** The wait after a fault's own `--for`, unless `--timeout` says otherwise. */
 const recoveryMs = 60_000
 const lookMs = 100
-const catchUpMs = 15_000
-/** A store without a quorum tells of no objects, and that must not keep anybody from healing it. */
-const objectsMs = 3_000
+const catchUpMs = 60_000
 
 export async function injectAndWait(fault: Fault, options: WaitOptions, inject: () => Promise<Injected>): Promise<void> {
   const { page } = await pageOf(options).catch((error: Error) => {
@@ -27,25 +26,26 @@ export async function injectAndWait(fault: Fault, options: WaitOptions, inject: 
   })
   const follower = new Follower(page)
   try {
-    const beforeUs = await caughtUp(follower, options)
+    await call(options, 'firstWrite', {})
+    await caughtUp(follower)
     const { signal } = new Interruption()
     const injected = await inject()
     const say = (lines: readonly string[]): void =>
       void (options.output !== 'json' && lines.length > 0 && print(options, {}, lines.join('\n')))
     say([injected.done])
     const lines = new StoryLines()
-    const untilMs = performance.now() + (options.timeout ?? (fault.forMs ?? 0) + recoveryMs)
-    for (const toldByMs = performance.now() + catchUpMs; ; await sleep(lookMs)) {
-      const account = await accountOf(follower, beforeUs, injected.id, options)
-      // An idle cluster writes only every few seconds, which would pass for the time in which it could not.
-      if (account?.writeUs === undefined) await call(options, 'emptyWrite', {})
-      if (account === undefined && performance.now() > toldByMs) throw untold(follower, 'it was done, but ')
-      if (account === undefined) continue
-      const isLast = isSettled(account) || signal.aborted || performance.now() > untilMs
-      say(lines.next(account, isLast))
+    const timeoutMs = options.timeout ?? (fault.forMs ?? 0) + recoveryMs
+    const untilMs = performance.now() + timeoutMs + lagMsMax
+    for (let write: FirstWrite | null = null; ; await sleep(lookMs)) {
+      if (write?.atUs === undefined) write = (await call<FirstWrite | null>(options, 'firstWrite', { id: injected.id })) ?? write
+      if (write === null) throw new Error(`${injected.id} began too long ago to report on it: try \`kabuki status\``)
+      const account = await accountOf(follower, write, injected.id, options)
+      const isTimeUp = account.untilUs - account.fromUs >= timeoutMs * 1000 || performance.now() > untilMs
+      const isLast = isSettled(account) || signal.aborted || isTimeUp
+      say([...lines.next(account, isLast), ...follower.lagLines(isLast)])
       if (!isLast) continue
       const text = [...milestoneLines(account), ...verdictLines(account, account.isInForce ? [injected.id] : [])].join('\n')
-      print(options, { ...injected, ...storyJson(account), isInForce: account.isInForce }, text)
+      print(options, { ...injected, ...storyJson(account), isInForce: account.isInForce, lagMs: follower.lagMs ?? null }, text)
       if (account.wellUs === undefined) process.exitCode ||= 1
       return
     }
@@ -54,34 +54,24 @@ export async function injectAndWait(fault: Fault, options: WaitOptions, inject: 
   }
 }
 
-/** Resolves when the follower has heard of the present, with that moment. Only then does the cluster keep all that is needed. */
-async function caughtUp(follower: Follower, options: CommandOptions): Promise<number> {
-  const nowMs = Date.parse((await call<ClusterStatus>(options, 'status', {})).clusterTime)
-  for (const beganMs = performance.now(); performance.now() - beganMs < catchUpMs; await sleep(lookMs / 2)) {
-    const { chronicle } = follower.aftermath
-    const { untilUs } = chronicle
-    const clock = chronicle.clockAt(untilUs)
-    const isPresent =
-      clock !== undefined && clock.clusterMs + ((untilUs - clock.atUs) / 1000) * clock.scale > nowMs + 2 * lookMs * clock.scale
-    if (isPresent && (chronicle.objectsAt(untilUs, 'namespaces/').length > 0 || performance.now() - beganMs > objectsMs)) return untilUs
-  }
-  throw untold(follower, 'nothing was broken, since ')
+/** Waits until the follower has the present. If it keeps lagging, the fault is injected anyway, and the report says that it lags. */
+async function caughtUp(follower: Follower): Promise<void> {
+  for (const untilMs = performance.now() + catchUpMs; performance.now() < untilMs; await sleep(lookMs / 2))
+    if (follower.lagMs !== undefined && follower.lagMs <= lagMsMax) return
+  if (follower.knownUs !== undefined) return
+  const reason = follower.failure === '' ? '' : ` (${follower.failure})`
+  throw new Error(`nothing was broken, since the cluster's state did not load in ${catchUpMs / 1000} s${reason}: try \`kabuki status\``)
 }
 
-/** Undefined until the stream tells of the fault. */
 async function accountOf(
-  { aftermath }: Follower,
-  beforeUs: number,
+  follower: Follower,
+  write: FirstWrite,
   id: string,
   options: CommandOptions
-): Promise<(FaultAccount & { readonly isInForce: boolean }) | undefined> {
+): Promise<FaultAccount & { readonly isInForce: boolean }> {
   const { faults, ended } = await call<FaultList>(options, 'faults', {})
-  const [action] = aftermath.faultsAfter(beforeUs)
-  if (action === undefined) return undefined
   const isInForce = faults.some(record => record.id === id)
   const { sinceMs = 0, endedMs = sinceMs } = ended.findLast(record => record.id === id) ?? {}
-  return { ...aftermath.accountOf(action, isInForce ? undefined : action.atUs + (endedMs - sinceMs) * 1000), isInForce }
+  const endUs = isInForce ? undefined : write.action.atUs + (endedMs - sinceMs) * 1000
+  return { ...follower.aftermath.accountOf(write.action, endUs, write, follower.knownUs ?? 0), isInForce }
 }
-
-const untold = ({ failure }: Follower, outcome: string): Error =>
-  new Error(`${outcome}the cluster does not tell what happens${failure === '' ? '' : ` (${failure})`}: try \`kabuki status\``)

@@ -2,7 +2,7 @@
 // listens only from a fault until all is well again.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { answerControl, type Cluster } from '../../../lib/cluster/index.js'
+import { answerControl, type Cluster, type FirstWrite, type LoggedAction } from '../../../lib/cluster/index.js'
 import type { FaultList } from '../../../lib/faults/index.js'
 import { isSettled } from '../../../lib/page/views/index.js'
 import { milestoneLines, StoryLines, verdictLines } from '../../format/story.js'
@@ -10,16 +10,19 @@ import { Follower } from '../chaos/follower.js'
 
 /** It stops listening so long after the last fault. The pods of a dead node are replaced after six minutes. */
 const listensMs = 10 * 60_000
-/** The stream tells of a fault within this time. */
-const toldMs = 2_000
 const lookMs = 500
+
+/** The story that is being told: its latest action, and how many of its actions were faults. */
+interface Story {
+  last: LoggedAction
+  faults: number
+}
 
 export class Storyteller {
   readonly #cluster: Cluster
   readonly #say: (text: string) => void
   #faultMs = 0
-  #isTelling = false
-  #toldUs = 0 // Up to this moment of the trace, everything was told.
+  #story: Story | undefined
 
   constructor(cluster: Cluster, say: (text: string) => void) {
     this.#cluster = cluster
@@ -27,43 +30,45 @@ export class Storyteller {
   }
 
   /** A fault or a healing has begun. While a story is told, it becomes a part of that one. */
-  async hear(): Promise<void> {
+  async hear(logged: LoggedAction): Promise<void> {
     this.#faultMs = performance.now()
     const { pageUrl } = this.#cluster
-    if (this.#isTelling || pageUrl === undefined) return
-    this.#isTelling = true
-    const follower = new Follower(pageUrl)
+    const story = this.#story ?? { last: logged, faults: 0 }
+    story.last = logged
+    if (logged.action.isHarm) story.faults++
+    if (this.#story !== undefined || pageUrl === undefined) return
+    this.#story = story
+    const follower = new Follower(pageUrl, logged.action.atUs)
     try {
-      await this.#tell(follower)
+      await this.#tell(follower, logged, story)
     } finally {
       follower.stop()
-      this.#isTelling = false
+      this.#story = undefined
     }
   }
 
-  async #tell(follower: Follower): Promise<void> {
+  async #tell(follower: Follower, first: LoggedAction, story: Readonly<Story>): Promise<void> {
     const lines = new StoryLines()
+    let write: FirstWrite = { action: first.action, isConcerned: false }
     for (this.#say(''); !this.#cluster.isStopping; await sleep(lookMs)) {
-      const { faults, ended } = (await answerControl(this.#cluster, { method: 'faults', params: {} })) as FaultList
-      const quietMs = performance.now() - this.#faultMs
-      const actions = follower.aftermath.faultsAfter(this.#toldUs)
-      const [first, last] = [actions[0], actions.at(-1)]
-      if (first === undefined || last === undefined) {
-        if (quietMs > listensMs) return
-        continue
-      }
-      // The last fault is known in both times, the trace's and the wall clock's.
-      const endedMs = Math.max(0, ...ended.map(record => record.endedMs ?? 0)) - (Date.now() - quietMs)
-      const account = follower.aftermath.accountOf(first, faults.length > 0 ? undefined : last.atUs + Math.max(0, endedMs) * 1000)
-      const isLast = (isSettled(account) && quietMs > toldMs) || quietMs > listensMs
-      for (const line of lines.next(account, isLast)) this.#say(line)
+      if (write.atUs === undefined)
+        write = (await this.#ask<FirstWrite | null>('firstWrite', { id: first.record.id, ifConcerned: true })) ?? write
+      const { faults, ended } = await this.#ask<FaultList>('faults', {})
+      // The last action is known in both times, the trace's and the wall clock's.
+      const { action, record } = story.last
+      const endUs = action.atUs + Math.max(0, ...ended.map(({ endedMs = 0 }) => endedMs - record.sinceMs)) * 1000
+      const account = follower.aftermath.accountOf(first.action, faults.length > 0 ? undefined : endUs, write, follower.knownUs ?? 0)
+      const isLast = isSettled(account) || performance.now() - this.#faultMs > listensMs
+      for (const line of [...lines.next(account, isLast), ...follower.lagLines(isLast)]) this.#say(line)
       if (!isLast) continue
       // Of several faults, nobody can say which one a leader or a write came after.
-      if (actions.filter(({ isHarm }) => isHarm).length === 1) this.#say(milestoneLines(account).join('\n'))
+      const milestones = story.faults === 1 && first.action.isHarm ? milestoneLines(account) : []
       const inForce = faults.map(({ id }) => id)
-      this.#say(verdictLines(account, inForce).join('\n'))
-      this.#toldUs = account.untilUs
-      return
+      return this.#say([...milestones, ...verdictLines(account, inForce)].join('\n'))
     }
+  }
+
+  #ask<T>(method: string, params: object): Promise<T> {
+    return answerControl(this.#cluster, { method, params }) as Promise<T>
   }
 }

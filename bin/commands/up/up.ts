@@ -47,9 +47,9 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
 /** The story is no part of the cluster, which goes on if it cannot be told. */
 function tellFaults(cluster: Cluster, options: UpOptions): void {
   let teller: Promise<Storyteller> | undefined
-  cluster.actions.onAdded = () => {
+  cluster.actions.onAdded = logged => {
     teller ??= import('./storyteller.js').then(module => new module.Storyteller(cluster, text => print(options, {}, text)))
-    teller.then(loaded => loaded.hear()).catch(error => void (cluster.isStopping || fail(error)))
+    teller.then(loaded => loaded.hear(logged)).catch(error => void (cluster.isStopping || fail(error)))
   }
 }
 

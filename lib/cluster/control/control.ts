@@ -79,8 +79,9 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       return cluster.history.open(params as Whose)
     case 'probe':
       return (await import('./probe.js')).probeService(cluster, params as Probe)
-    case 'emptyWrite':
-      return (await import('./empty-write.js')).sendEmptyWrite(cluster)
+    case 'emptyWrite': // The `--wait` of earlier releases calls this, and ignores the response.
+    case 'firstWrite':
+      return (await import('./first-write.js')).firstWriteAfter(cluster, params as { readonly id?: string })
     case 'clock':
       return moveClock(cluster, params as ClockParams)
     case 'ready':

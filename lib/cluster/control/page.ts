@@ -42,29 +42,37 @@ export async function openPage({ runtime, pageUrl }: Cluster): Promise<Opened> {
   throw new Error(`the page is not served after ${startTimeoutMs / 1000} s: \`kabuki status --all\` says what became of ${dashboard}`)
 }
 
-type Done = Omit<ActionRecord, 'what' | 'atUs'>
+export interface LoggedAction {
+  readonly record: FaultRecord
+  readonly action: ActionRecord
+}
 
 const actionsMax = 100
 
 /** What was done to a cluster on purpose, by whomever, so that everybody who looks sees it, also if they come later. */
 export class ActionLog {
-  readonly #actions: { readonly done: Done; readonly beganMs: number }[] = []
+  readonly #actions: LoggedAction[] = []
   #isAsked = false
   /** Is called after each. */
-  onAdded: (() => void) | undefined
+  onAdded: ((logged: LoggedAction) => void) | undefined
 
-  add({ runtime }: Cluster, { fault, sentence: text, targets, sinceMs }: FaultRecord, isHarm: boolean): void {
-    const done: Done = { deed: fault.action, text, targets, isHarm }
-    const beganMs = performance.now() - (Date.now() - sinceMs)
-    this.#actions.push({ done, beganMs })
-    if (this.#actions.length > actionsMax) this.#actions.shift()
-    if (this.#isAsked) void runtime.call(dashboard, tellTimeoutMs, 'done', { ...done, agoMs: performance.now() - beganMs })
-    this.onAdded?.()
+  add({ runtime }: Cluster, record: FaultRecord, isHarm: boolean): void {
+    const { fault, sentence: text, targets, sinceMs } = record
+    // The wall clock counts whole milliseconds, and a cause must not come after its effect.
+    const atUs = Math.max(0, Math.round(runtime.traceUs() - (Date.now() - sinceMs + 1) * 1000))
+    const logged: LoggedAction = { record, action: { what: 'deed', atUs, deed: fault.action, text, targets, isHarm } }
+    if (this.#actions.push(logged) > actionsMax) this.#actions.shift()
+    if (this.#isAsked) void runtime.call(dashboard, tellTimeoutMs, 'done', logged.action)
+    this.onAdded?.(logged)
+  }
+
+  latest(id: string): LoggedAction | undefined {
+    return this.#actions.findLast(({ record }) => record.id === id)
   }
 
   /** Whoever asks is told of the next ones when they happen. */
-  all(): readonly (Done & { readonly agoMs: number })[] {
+  all(): readonly ActionRecord[] {
     this.#isAsked = true
-    return this.#actions.map(({ done, beganMs }) => ({ ...done, agoMs: performance.now() - beganMs }))
+    return this.#actions.map(({ action }) => action)
   }
 }

@@ -43,22 +43,24 @@ export class Chronicle {
   untilUs = 0
   /** Grows with everything that is added or taken back. */
   changes = 0
+  /** Grows whenever the past is replaced. */
+  rewrites = 0
   /** In the order of their handling. */
-  readonly messages: MessageRecord[] = []
-  readonly events: EventRecord[] = []
-  readonly gaps: GapRecord[] = []
-  readonly #byId = new Map<number, MessageRecord>()
-  readonly #actors = new Versions<ActorRecord>()
-  readonly #details = new Versions<DetailRecord>()
+  messages: MessageRecord[] = []
+  events: EventRecord[] = []
+  gaps: GapRecord[] = []
+  #byId = new Map<number, MessageRecord>()
+  #actors = new Versions<ActorRecord>()
+  #details = new Versions<DetailRecord>()
   #detailsSinceUs = 0
-  readonly #objects = new Versions<ObjectRecord>()
-  readonly #network = new Versions<NetworkRecord>()
-  readonly #clock = new Versions<ClockRecord>()
-  readonly #loads = new Versions<LoadRecord>()
+  #objects = new Versions<ObjectRecord>()
+  #network = new Versions<NetworkRecord>()
+  #clock = new Versions<ClockRecord>()
+  #loads = new Versions<LoadRecord>()
   /** Of the messages those that were long under way, those by which members of the store elect, and those of watches. */
-  readonly #late: MessageRecord[] = []
-  readonly #votes: MessageRecord[] = []
-  readonly #streams: MessageRecord[] = []
+  #late: MessageRecord[] = []
+  #votes: MessageRecord[] = []
+  #streams: MessageRecord[] = []
   #statesMax = statesMax
 
   add(records: readonly TraceRecord[]): void {
@@ -76,6 +78,35 @@ export class Chronicle {
     if (us <= this.untilUs) return
     this.untilUs = us
     this.changes++
+  }
+
+  /** It knows only the state at that moment, and nothing of how it came about. */
+  startAt(us: number): void {
+    this.sinceUs = us
+    this.reach(us)
+  }
+
+  /** Replaces its contents with those of a chronicle that was built aside. The other must not be used afterwards. */
+  adopt(other: Chronicle): void {
+    this.sinceUs = other.sinceUs
+    this.messages = other.messages
+    this.events = other.events
+    this.gaps = other.gaps
+    this.#byId = other.#byId
+    this.#actors = other.#actors
+    this.#details = other.#details
+    this.#detailsSinceUs = other.#detailsSinceUs
+    this.#objects = other.#objects
+    this.#network = other.#network
+    this.#clock = other.#clock
+    this.#loads = other.#loads
+    this.#late = other.#late
+    this.#votes = other.#votes
+    this.#streams = other.#streams
+    this.#statesMax = other.#statesMax
+    this.reach(other.untilUs)
+    this.changes++
+    this.rewrites++
   }
 
   /** What happened after that did not: somebody goes on from there. */
@@ -247,7 +278,7 @@ export class Chronicle {
     this.#forgetMessages(us)
     this.events.splice(0, after(this.events, us - 1))
     this.gaps.splice(0, after(this.gaps, us - 1))
-    this.#actors.forget(us, ({ state }) => state === 'down')
+    this.#actors.forget(us, ({ state, thread, address }) => state === 'down' && thread !== address)
     this.#objects.forget(us, ({ object }) => object === null)
     for (const versions of [this.#network, this.#clock, this.#loads] as readonly Versions<{ readonly atUs: number }>[])
       versions.forget(us, () => false)

@@ -1,7 +1,7 @@
 // Object feed: every object of a cluster, how it became so, and what it becomes, from the store itself: of all kinds, and while no apiserver runs.
 //
 // Guarantee: each revision of an object is told once, in order, whatever becomes of the member that tells it. Where the store has compacted what it
-// had not told yet, the present state follows, with what was deleted meanwhile.
+// had not told yet, or the feed has fallen far behind, the present state follows, with what was deleted meanwhile.
 //
 // What a Secret holds is not told: pictures and saved traces are passed on.
 //
@@ -31,6 +31,10 @@ const objects = { key: '/registry/', end: '/registry0' }
 /** Not only objects: so every revision shows itself, and a member that is behind shows by its silence. */
 const everyKey = { key: '\0', end: '\0' }
 const revisionsMax = 4096 // Of what was before.
+/** After so long it skips to the present: while it replays the past, and while it lags. */
+const replayMsMax = 1_500
+const behindMsMax = 10_000
+const checkMs = 500
 const loadDeadlineMs = 10_000
 const openTimeoutMs = 2_000
 const idleMs = 1_000
@@ -53,10 +57,31 @@ export class ObjectFeed {
   #revision = 0
   #pastRevision = 0 // What came up to here happened before somebody looked.
   #lastUs = 0
+  /** The store had that revision at that moment. */
+  #checked = { revision: 0, atUs: 0 }
 
   constructor(store: StoreClient, listener: ObjectListener) {
     this.#store = store
     this.#listener = listener
+  }
+
+  get hasReachedPresent(): boolean {
+    return this.#revision > 0 && this.#revision >= this.#pastRevision
+  }
+
+  /** The moment since which changes are missing. Undefined: the store has reported none that the feed lacks. */
+  get behindSinceUs(): number | undefined {
+    if (this.#revision < this.#pastRevision) return this.#lastUs
+    return this.#revision < this.#checked.revision ? this.#checked.atUs : undefined
+  }
+
+  /** Keeps asking the store for its revision, to learn whether the feed lags. */
+  *check(): Flow<void> {
+    for (; ; yield* sleep('real', checkMs)) {
+      if (this.#revision < this.#checked.revision) continue
+      const current = yield* this.#store.revision(this.#listener.nowMs + openTimeoutMs)
+      if (current.ok) this.#checked = { revision: current.value.revision, atUs: this.#listener.nowUs() }
+    }
   }
 
   /** The object at that key, if there is one: `deployments/default/web`. */
@@ -85,18 +110,18 @@ export class ObjectFeed {
     const current = yield* this.#store.revision(deadlineMs)
     if (!current.ok) return false
     const newest = current.value.revision
+    this.#pastRevision = newest
     for (let back = this.#revision === 0 ? revisionsMax : 0; ; back >>= 1) {
       const at = Math.max(1, newest - back)
       const kvs = yield* this.#store.all(objects, at, deadlineMs)
       if (kvs === 'failed' || (kvs === 'compacted' && back === 0)) return false
       if (kvs === 'compacted') continue
-      this.#pastRevision = newest
       this.#replace(kvs, at)
       return true
     }
   }
 
-  /** Until its member fails, or says nothing while others know more. False: what it needs next is gone. */
+  /** Until its member fails, or says nothing while others know more. False: it has to load the present again. */
   *#watch(): Flow<boolean> {
     const store = this.#store.current
     const wanted = { ...everyKey, startRevision: this.#revision + 1, packed: true, restMs }
@@ -106,7 +131,8 @@ export class ObjectFeed {
       return opened.error.code !== 'compacted'
     }
     const source = opened.value
-    for (let expected = 0; ; ) {
+    for (const openedUs = this.#listener.nowUs(); !this.#isTooSlow(openedUs); ) {
+      const expected = Math.max(this.#checked.revision, this.#pastRevision)
       const batch = yield* source.next(idleMs)
       if (batch.kind === 'items') {
         this.#tell(batch.items.flatMap(({ events }) => events))
@@ -115,11 +141,15 @@ export class ObjectFeed {
         source.close()
         this.#store.leave(store)
         return !(batch.kind === 'failed' && batch.error.code === 'compacted')
-      } else {
-        const current = yield* this.#store.revision(this.#listener.nowMs + openTimeoutMs)
-        if (current.ok) expected = current.value.revision
       }
     }
+    source.close()
+    return false
+  }
+
+  #isTooSlow(openedUs: number): boolean {
+    const sinceUs = Math.max(openedUs, this.behindSinceUs ?? Number.POSITIVE_INFINITY)
+    return (this.#listener.nowUs() - sinceUs) / 1000 > (this.hasReachedPresent ? behindMsMax : replayMsMax)
   }
 
   #replace(kvs: readonly StoreKeyValue[], revision: number): void {
@@ -129,7 +159,7 @@ export class ObjectFeed {
     const changed = kvs.filter(({ modRevision }) => modRevision > this.#revision)
     this.#told([
       ...gone.map(key => ({ what: 'object', atUs: nowUs, revision, key, object: null }) as const),
-      ...changed.map(kv => toldOf(this.#writtenUs(kv, nowUs) ?? 0, { type: 'put', kv }))
+      ...changed.map(kv => toldOf(Math.max(this.#lastUs, this.#writtenUs(kv, nowUs) ?? 0), { type: 'put', kv }))
     ])
     this.#revision = revision
   }
@@ -148,6 +178,7 @@ export class ObjectFeed {
   #told(records: readonly (Told | undefined)[]): void {
     const told = records.filter(record => record !== undefined)
     for (const record of told) {
+      this.#lastUs = Math.max(this.#lastUs, record.atUs) // A later revision must never get an earlier time.
       if (record.what === 'object' && record.object === null) this.#known.delete(record.key)
       else this.#known.add(record.key)
     }
@@ -168,7 +199,7 @@ function toldOf(atUs: number, event: StoreEvent): Told | undefined {
   if (type === 'put' && kv.key.startsWith(objects.key)) {
     const key = kv.key.slice(objects.key.length)
     const text = objectLine(atUs, key, kv)
-    if (text !== undefined) return { what: 'object text', key, text }
+    if (text !== undefined) return { what: 'object text', atUs, key, text }
   }
   const record = storedObject(atUs, event)
   return record && discreet(record)

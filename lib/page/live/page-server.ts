@@ -1,6 +1,6 @@
 // Page server: the page of a running cluster over HTTP: its files, what happens as a stream, and what somebody does to the cluster.
 //
-// Guarantee: a browser that does not read costs one piece of text and slows nobody; one that reads slowly is sent fewer messages, and every state.
+// Guarantee: a browser that does not read slows nobody; one that reads slowly is sent fewer messages, and every state.
 
 import { type ControlCall, controlPort } from '../../io/control/index.js'
 import { type HttpOwner, type HttpRequest, httpPort } from '../../io/http/index.js'
@@ -11,7 +11,7 @@ import { type Action, isFault, isRaftAction, type ObjectAction, readAction, sent
 import { changeObjects } from '../manifests/index.js'
 import { accessOf, headsOf, queryValue, type Reply, sentence } from './access.js'
 import { type ApiPlace, PodStreams } from './pod-streams.js'
-import { Telling } from './telling.js'
+import { type Extent, Telling } from './telling.js'
 import type { Witness, WitnessContext } from './witness.js'
 
 export type PageContext = WitnessContext & Pick<Context<HttpOwner, 'look'>, 'life' | 'random' | 'show'>
@@ -104,7 +104,7 @@ export class PageServer {
     if (path === 'deed') this.#ctx.run(this.#answer(request.id, this.#perform(request)))
     else if (path === 'logs' || path === 'terminal') this.#ctx.run(this.#answer(request.id, this.#podStreams.relay(path, query, request)))
     else if (control !== undefined) this.#ctx.run(this.#answer(request.id, this.#passOn(control.method, request)))
-    else if (path === 'stream') this.#tell(request.id, { after: queryValue(query, 'after') })
+    else if (path === 'stream') this.#stream(request.id, query)
     else if (path === 'trace') this.#save(request.id, queryValue(query, 'for'))
     else this.#ctx.run(this.#answer(request.id, this.#file(path === '' ? 'index.html' : path)))
   }
@@ -139,13 +139,21 @@ export class PageServer {
 
   // Telling --------------------------------------------------------------------------------------------
 
+  #stream(id: number, query: string): void {
+    const [before, since] = [queryValue(query, 'before'), queryValue(query, 'since')]
+    if (before !== '') return this.#tell(id, { before })
+    if (!/^(now|\d*)$/.test(since)) return this.#reply(id, sentence(400, 'since must be "now" or a time of the trace in microseconds'))
+    const sinceUs = since === 'now' ? Number.POSITIVE_INFINITY : Number(since)
+    this.#tell(id, { after: queryValue(query, 'after'), sinceUs: since === '' ? undefined : sinceUs })
+  }
+
   #save(id: number, forText: string): void {
     const forMs = forText === '' ? 0 : Number(forText)
     if (!(forMs >= 0 && forMs <= savedMsMax)) return this.#reply(id, sentence(400, `for how long? up to ${savedMsMax} ms`))
     this.#tell(id, { forMs })
   }
 
-  #tell(id: number, wish: { readonly after: string } | { readonly forMs: number }): void {
+  #tell(id: number, wish: Extent): void {
     if (this.#tellings.size >= tellingsMax) {
       return this.#reply(id, sentence(503, `${tellingsMax} pages of this cluster are open already: close one`))
     }

@@ -2,27 +2,37 @@
 //
 // At the pace of whoever reads it: the next piece is sent when the last one was taken. Who has fallen behind is told every state and, instead of the
 // messages, how many there were. Who was interrupted goes on after the last mark that arrived, if that is still known.
+//
+// A reader can start with a snapshot of the present, and fetch the past in a second request. Each mark says how current the stream is.
 
 import { httpPort } from '../../io/http/index.js'
 import { ask, type Flow, type Outcome, sleep } from '../../runtime/actor/index.js'
 import { traceLine, traceVersion } from '../../runtime/trace/index.js'
-import { markLine } from '../stream/index.js'
+import { lagMsMax, type MarkTimes, markLine } from '../stream/index.js'
 import { headsOf } from './access.js'
 import type { Witness, WitnessContext } from './witness.js'
 
-export type Wish = {
+export type Extent =
+  /** If it cannot resume at that mark, it starts with a snapshot at `sinceUs` or the present, whichever is earlier; by default, with all history. */
+  | { readonly after: string; readonly sinceUs: number | undefined }
+  /** All history before that mark. It ends with the mark. */
+  | { readonly before: string }
+  /** To be saved: without marks, and it ends. */
+  | { readonly forMs: number }
+
+export type Wish = Extent & {
   readonly id: number // Of the request.
   readonly name: string // Of whoever tells: marks of others are not understood.
   readonly title: string
-} & (
-  | { readonly after: string; readonly forMs?: never }
-  /** To be saved: without marks, and it ends. */
-  | { readonly forMs: number; readonly after?: never }
-)
+}
 
 const pieceLength = 1 << 20
 const waitMs = 100
-const heartbeatMs = 2_000 // So that both sides notice when the other is gone.
+const heartbeatMs = 500 // So that a reader can tell a quiet cluster from a stream that lags.
+/** A reader that has missed more starts again at the present. */
+const missedLengthMax = 4 << 20
+/** A store without a quorum serves no objects, and that must not keep anybody from healing it. */
+const objectsMsMax = 3_000
 const writeTimeoutMs = 60_000
 /** All that is known is much at the beginning: until then nobody is behind. */
 const patienceMs = 20_000
@@ -53,22 +63,45 @@ export class Telling {
   /** False: it must not be taken for all there was. */
   *#tell(): Flow<boolean> {
     const { history, clock } = this.#witness
-    const { title, forMs } = this.#wish
-    const patientUntilMs = this.#ctx.nowMs + patienceMs
-    const endMs = forMs === undefined ? Number.POSITIVE_INFINITY : this.#ctx.nowMs + forMs + settleMs
+    const wish = this.#wish
+    const endMs = 'forMs' in wish ? this.#ctx.nowMs + wish.forMs + settleMs : Number.POSITIVE_INFINITY
     while (!this.#witness.hasLooked) yield* sleep('real', waitMs)
-    const head = { what: 'trace', version: traceVersion, source: 'cluster', title, beganMs: clock.beganMs } as const
-    let next = this.#resumed()
+    const head = { what: 'trace', version: traceVersion, source: 'cluster', title: wish.title, beganMs: clock.beganMs } as const
     if (!(yield* this.#write(traceLine(head)))) return false
-    if (next === undefined) {
-      next = history.first
-      if (!(yield* this.#begin(next))) return false
+    if ('before' in wish) {
+      const end = this.#batchAt(wish.before)
+      return end !== undefined && (yield* this.#begin(history.before(end), end))
     }
+    const resumed = 'after' in wish ? this.#batchAt(wish.after) : undefined
+    if ('after' in wish && wish.sinceUs !== undefined) {
+      const next = resumed !== undefined && history.lengthFrom(resumed) <= missedLengthMax ? resumed : yield* this.#snapshot(wish.sinceUs)
+      return next !== undefined && (yield* this.#follow(next, endMs, next === resumed ? lagMsMax : 0))
+    }
+    const next = resumed ?? history.first
+    if (resumed === undefined && !(yield* this.#begin(history.base(), next))) return false
+    return yield* this.#follow(next, endMs, 'forMs' in wish ? Number.POSITIVE_INFINITY : patienceMs)
+  }
+
+  /** Returns the batch that follows it, or undefined if the reader is gone. */
+  *#snapshot(wantedUs: number): Flow<number | undefined> {
+    const { history } = this.#witness
+    for (const untilMs = this.#ctx.nowMs + objectsMsMax; !this.#witness.hasObjects && this.#ctx.nowMs < untilMs; )
+      yield* sleep('real', waitMs)
+    const { next } = history
+    const sinceUs = Math.min(wantedUs, this.#witness.clock.nowUs())
+    return (yield* this.#begin(history.snapshot(sinceUs), next, { sinceUs })) ? next : undefined
+  }
+
+  /** For `wholeMs`, a reader gets all messages even if it is behind. */
+  *#follow(from: number, endMs: number, wholeMs: number): Flow<boolean> {
+    const { history } = this.#witness
+    const patientUntilMs = this.#ctx.nowMs + wholeMs
+    let next = from
     for (let sentMs = this.#ctx.nowMs; ; ) {
       if (next < history.first) return false
       const isOver = this.#ctx.nowMs >= endMs
       if (next < history.next) {
-        const isBehind = forMs === undefined && this.#ctx.nowMs > patientUntilMs && history.next - next > behindMax
+        const isBehind = this.#ctx.nowMs > patientUntilMs && history.next - next > behindMax
         const piece = history.read(next, pieceLength, isBehind)
         next = piece.next
         if (!(yield* this.#write(piece.text + this.#mark(next)))) return false
@@ -81,11 +114,11 @@ export class Telling {
     }
   }
 
-  /** How everything was before the oldest batch. It is shown as it comes; who is interrupted in it begins anew. */
-  *#begin(next: number): Flow<boolean> {
-    const isMarked = this.#wish.after !== undefined
-    const lines = this.#witness.history.base()
-    let text = isMarked ? markLine('', true) : ''
+  /** Sends what stands for all before that batch. It is shown as it comes; a reader that is interrupted in it starts again. */
+  *#begin(lines: readonly string[], next: number, times: MarkTimes = {}): Flow<boolean> {
+    const isMarked = !('forMs' in this.#wish)
+    if (isMarked && !(yield* this.#write(markLine('', true, { ...times, sentUs: this.#witness.clock.nowUs() })))) return false
+    let text = ''
     for (const line of lines) {
       text += line
       if (text.length < pieceLength) continue
@@ -96,14 +129,16 @@ export class Telling {
   }
 
   #mark(next: number): string {
-    return this.#wish.after === undefined ? '' : markLine(`${this.#wish.name}.${next}`)
+    const { history, clock } = this.#witness
+    if ('forMs' in this.#wish) return ''
+    return markLine(`${this.#wish.name}.${next}`, false, { sentUs: clock.nowUs(), untilUs: history.knownUsBefore(next) })
   }
 
-  /** Undefined: from the beginning. */
-  #resumed(): number | undefined {
-    const { after = '', name } = this.#wish
+  /** Undefined: the mark is too old, or from another life of the server. */
+  #batchAt(mark: string): number | undefined {
+    const { name } = this.#wish
     const { history } = this.#witness
-    const next = after.startsWith(`${name}.`) ? Number(after.slice(name.length + 1)) : Number.NaN
+    const next = mark.startsWith(`${name}.`) ? Number.parseInt(mark.slice(name.length + 1), 10) : Number.NaN
     return next >= history.first && next <= history.next ? next : undefined
   }
 

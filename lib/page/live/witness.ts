@@ -35,8 +35,12 @@ export class Witness {
   #pending: (TraceRecord | ObjectText)[] = []
   #isWatched = false
   #isLooking = false
+  #tracedUs = 0 // The threads' records are read up to this moment.
+  #tracingUs: number | undefined // They will be up to this one, when the trace port has no more.
   /** Somebody looks again: what watchers asked for meanwhile was not kept. */
   #asksWatches = false
+  /** The history has had the objects of the present. */
+  hasObjects = false
   /** Before, it knows neither the time nor anything else. */
   hasLooked = false
 
@@ -84,7 +88,7 @@ export class Witness {
     while ((yield* this.#read()) && !this.hasLooked);
     this.#isLooking = false
     // Objects have their times by the clock of the trace, which is known now.
-    if (!this.hasLooked) this.#ctx.run(this.#feed.follow())
+    if (!this.hasLooked) for (const flow of [this.#feed.follow(), this.#feed.check()]) this.#ctx.run(flow)
     this.hasLooked = true
     if (this.#asksWatches) for (const apiserver of this.#apiservers) this.#ctx.run(this.#meetWatchers(apiserver))
     this.#asksWatches = false
@@ -104,14 +108,17 @@ export class Witness {
 
   /** Whether the threads remember more. */
   *#read(): Flow<boolean> {
+    this.#tracingUs ??= this.clock.nowUs()
     const answer = yield* ask(this.#ctx.port(tracePort), traceTimeoutMs, 'next', { recordsMax })
     if (answer.ok) {
       this.clock.learn(answer.value.records)
       for (const record of answer.value.records) this.#witness(record)
+      if (!answer.value.isMore) [this.#tracedUs, this.#tracingUs] = [this.#tracingUs, undefined]
     } else this.#ctx.log('no trace', { code: answer.error.code, detail: answer.error.detail })
     const records = this.#pending
     this.#pending = []
-    this.history.add(this.#ctx.nowMs, records)
+    this.history.add(this.#ctx.nowMs, records, Math.min(this.#tracedUs, this.#feed.behindSinceUs ?? this.#tracedUs))
+    this.hasObjects ||= this.#feed.hasReachedPresent
     return answer.ok && answer.value.isMore
   }
 

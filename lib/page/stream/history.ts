@@ -18,11 +18,13 @@ const shortestSeconds = 0.15 // A batch of few moments may hold as much as one o
 /** An object that is there, as a line already. */
 export interface ObjectText {
   readonly what: 'object text'
+  readonly atUs: number
   readonly key: string
   readonly text: string
 }
 
 interface Line {
+  readonly atUs: number
   /** Whose state it is; the next of that name replaces it. Empty: it is no state, but happened. */
   readonly name: string
   readonly text: string
@@ -39,6 +41,7 @@ interface Span {
 interface Batch extends Span {
   readonly number: number
   readonly addedMs: number
+  readonly knownUs: number
   readonly lines: readonly Line[]
   readonly messageLines: string
   readonly length: number
@@ -58,6 +61,7 @@ export class History {
   #forgotten: Span | undefined
   #length = 0
   #next = 1
+  #knownUs = 0
 
   constructor(limits: HistoryLimits) {
     this.#limits = limits
@@ -73,7 +77,9 @@ export class History {
     return this.#next
   }
 
-  add(nowMs: number, records: readonly (TraceRecord | ObjectText)[]): void {
+  /** `knownUs`: with these records, every state up to that moment is known. */
+  add(nowMs: number, records: readonly (TraceRecord | ObjectText)[], knownUs = 0): void {
+    this.#knownUs = knownUs
     if (records.length > 0) this.#append(nowMs, records)
     const { lengthMax, ageMsMax } = this.#limits
     let count = 0
@@ -85,12 +91,38 @@ export class History {
     for (const batch of this.#batches.splice(0, count)) this.#settle(batch)
   }
 
-  /** What was so before the oldest batch, as lines. Events are most of it in a large cluster, and explain the rest: they come last. */
+  /** The moment up to which a reader knows every state, if it has all batches before that one. */
+  knownUsBefore(next: number): number {
+    return next >= this.#next ? this.#knownUs : (this.#batches[Math.max(0, next - 1 - this.first)]?.knownUs ?? 0)
+  }
+
+  /** The characters of all batches from that one on. */
+  lengthFrom(from: number): number {
+    return this.#batches.slice(from - this.first).reduce((sum, { length }) => sum + length, 0)
+  }
+
+  /** What was so before the oldest batch, as lines. */
   base(): string[] {
-    const lines = this.#forgotten === undefined ? [] : [gapLine(this.#forgotten)]
-    const events: string[] = []
-    for (const [name, text] of this.#base) (name.startsWith(eventNames) ? events : lines).push(text)
-    return lines.concat(events)
+    return (this.#forgotten === undefined ? [] : [gapLine(this.#forgotten)]).concat(eventsLast(this.#base))
+  }
+
+  /** The state at that moment and all later changes, without messages. It stands for the base and all batches. */
+  snapshot(sinceUs: number): string[] {
+    const states = new Map(this.#base)
+    const later: string[] = []
+    for (const { lines } of this.#batches) {
+      for (const line of lines) {
+        if (line.atUs < sinceUs) apply(states, line)
+        else later.push(line.text)
+      }
+    }
+    return eventsLast(states).concat(later)
+  }
+
+  /** The base and all batches before that one. */
+  before(next: number): string[] {
+    const batches = this.#batches.slice(0, next - this.first)
+    return this.base().concat(batches.flatMap(({ lines, messageLines }) => [...lines.map(({ text }) => text), messageLines]))
   }
 
   /** The batches from that one on, about `lengthMax` characters of them; without their messages if so wished. */
@@ -118,26 +150,36 @@ export class History {
       if (record.what === 'message') messages.push(record)
       else if (record.what === 'gap')
         missing = joined(missing, { sinceUs: record.sinceUs, untilUs: record.atUs, messages: record.messages })
-      else lines.push(lineOf(record))
+      else lines.push({ atUs: record.atUs, ...lineOf(record) })
     }
     const { sinceUs, untilUs } = spanOf(messages)
     const seconds = Math.max(shortestSeconds, (untilUs - sinceUs) / 1e6)
     const kept = fairShare(messages, Math.round(this.#limits.messagesPerSecondMax * seconds))
     missing = joined(missing, { sinceUs, untilUs, messages: messages.length - kept.length })
-    if (missing !== undefined) lines.push({ name: '', text: gapLine(missing), isOver: true })
+    if (missing !== undefined) lines.push({ atUs: missing.untilUs, name: '', text: gapLine(missing), isOver: true })
     const messageLines = messagesText(kept)
     const length = lines.reduce((sum, { text }) => sum + text.length, messageLines.length)
-    this.#batches.push({ sinceUs, untilUs, messages: kept.length, number: this.#next++, addedMs: nowMs, lines, messageLines, length })
+    const span = { sinceUs, untilUs, messages: kept.length }
+    this.#batches.push({ ...span, number: this.#next++, addedMs: nowMs, knownUs: this.#knownUs, lines, messageLines, length })
     this.#length += length
   }
 
   #settle(batch: Batch): void {
-    for (const { name, text, isOver } of batch.lines) {
-      if (name !== '') this.#base.delete(name) // So that they stand in the order of their times.
-      if (name !== '' && !isOver) this.#base.set(name, text)
-    }
+    for (const line of batch.lines) apply(this.#base, line)
     this.#forgotten = joined(this.#forgotten, batch)
   }
+}
+
+function apply(states: Map<string, string>, { name, text, isOver }: Line): void {
+  states.delete(name) // So that they stand in the order of their times.
+  if (!isOver) states.set(name, text)
+}
+
+/** Events are most of a large cluster's objects, and only explain the rest. */
+function eventsLast(states: ReadonlyMap<string, string>): string[] {
+  const [lines, events]: [string[], string[]] = [[], []]
+  for (const [name, text] of states) (name.startsWith(eventNames) ? events : lines).push(text)
+  return lines.concat(events)
 }
 
 const joined = (before: Span | undefined, { sinceUs, untilUs, messages }: Span): Span | undefined => {
@@ -165,12 +207,13 @@ function spanOf(messages: readonly MessageRecord[]): Omit<Span, 'messages'> {
   return { sinceUs, untilUs }
 }
 
-function lineOf(record: Exclude<TraceRecord, MessageRecord> | ObjectText): Line {
+function lineOf(record: Exclude<TraceRecord, MessageRecord> | ObjectText): Omit<Line, 'atUs'> {
   if (record.what === 'object text') return { name: objectName(record.key), text: record.text, isOver: false }
   const text = traceLine(record)
   switch (record.what) {
     case 'actor':
-      return { name: `actor ${record.address}`, text, isOver: record.state === 'down' }
+      // A component that is down is a part of the present. A container never comes back under its address.
+      return { name: `actor ${record.address}`, text, isOver: record.state === 'down' && record.actor === 'container' }
     case 'object':
       return { name: objectName(record.key), text, isOver: record.object === null }
     case 'network':

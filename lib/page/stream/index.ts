@@ -2,4 +2,5 @@
 
 export { fairShare } from './fair-share.js'
 export { History, type ObjectText } from './history.js'
-export { markLine, StreamReader, type Whole } from './stream-reader.js'
+export { Lag, lagMsMax } from './lag.js'
+export { type MarkTimes, markLine, StreamReader, type Whole } from './stream-reader.js'

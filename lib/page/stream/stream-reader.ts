@@ -5,7 +5,17 @@
 
 import { type TraceHead, TraceReader, type TraceRecord } from '../../runtime/trace/index.js'
 
-interface Mark {
+/** All are moments of the trace. */
+export interface MarkTimes {
+  /** When the mark was sent. */
+  readonly sentUs?: number
+  /** The reader now has every state up to this moment. It is absent within a snapshot. */
+  readonly untilUs?: number
+  /** With `isAnew`: the snapshot that follows says nothing about earlier moments. */
+  readonly sinceUs?: number
+}
+
+interface Mark extends MarkTimes {
   readonly what: 'mark'
   readonly at: string
   readonly isAnew?: boolean
@@ -14,11 +24,11 @@ interface Mark {
 const markStart = '{"what":"mark"'
 
 /** `isAnew`: what follows does not go on from anything; what was told before may lack what happened since. */
-export const markLine = (at: string, isAnew = false): string =>
-  `${JSON.stringify({ what: 'mark', at, ...(isAnew ? { isAnew } : {}) } satisfies Mark)}\n`
+export const markLine = (at: string, isAnew = false, times: MarkTimes = {}): string =>
+  `${JSON.stringify({ what: 'mark', at, ...(isAnew ? { isAnew } : {}), ...times } satisfies Mark)}\n`
 
 /** All that stood between two marks. */
-export interface Whole {
+export interface Whole extends MarkTimes {
   readonly records: readonly TraceRecord[]
   /** To go on from there. */
   readonly mark: string
@@ -46,8 +56,8 @@ export class StreamReader {
         for (const record of this.#trace.take(`${line}\n`)) this.#records.push(record)
         continue
       }
-      const { at, isAnew = false } = JSON.parse(line) as Mark
-      wholes.push({ records: this.#records, mark: at, isAnew })
+      const { what: _, at, isAnew = false, ...times } = JSON.parse(line) as Mark
+      wholes.push({ records: this.#records, mark: at, isAnew, ...times })
       this.#records = []
     }
     return wholes

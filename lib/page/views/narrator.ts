@@ -129,7 +129,7 @@ export class Narrator {
     )
     if (leader === undefined || !text.includes(target) || !/^(cut|crash|kill|pause)/.test(deed)) return inWords(text, targets)
     const clause = leader[1] === target ? ', which leads' : `, whose ${leader[0]} leads`
-    const isAtEnd = text.endsWith(target)
+    const isAtEnd = text.endsWith(target) || text.includes(`${target},`)
     return inWords(text.replace(target, `${target}${clause}${isAtEnd ? '' : ','}`), targets)
   }
 
@@ -241,7 +241,7 @@ export class Narrator {
     )
     if (before !== undefined && before !== address) this.#consequences++
     if (actor !== 'store') return
-    this.#awaitsWrite = before === undefined ? 'first' : lost
+    this.#awaitsWrite = before === undefined && term <= 1 ? 'first' : lost
     this.#missedUs = Number.NEGATIVE_INFINITY
   }
 

@@ -54,6 +54,17 @@ export class Story {
     this.#awaitWrite(last?.what === 'leads' && last.actor === 'store' ? last.atUs : undefined)
   }
 
+  /** Replaces its contents, and those of its chronicle, with those of a story that was built aside. */
+  adopt(other: Story): void {
+    this.#chronicle.adopt(other.#chronicle)
+    this.#happenings = other.#happenings
+    this.#quietUs = other.#quietUs
+    this.#writtenUs = other.#writtenUs
+    this.#ordered = undefined
+    this.#told = undefined
+    this.#verdicts.clear()
+  }
+
   /** All of it, the oldest first, as far back as one can look. */
   sentences(): readonly Sentence[] {
     const { sinceUs } = this.#chronicle
@@ -98,7 +109,8 @@ export class Story {
     this.#happenings.splice(at, 0, happening)
     this.#ordered = undefined
     this.#told = undefined
-    if (happening.what === 'leads' && happening.actor === 'store') this.#awaitWrite(happening.atUs)
+    if (happening.what === 'leads' && happening.actor === 'store' && happening.atUs >= this.#chronicle.sinceUs)
+      this.#awaitWrite(happening.atUs)
   }
 
   #awaitWrite(sinceUs: number | undefined): void {
@@ -117,7 +129,7 @@ export class Story {
   }
 }
 
-export const isWrite = ({ kind, from, text }: MessageRecord): boolean =>
+const isWrite = ({ kind, from, text }: MessageRecord): boolean =>
   kind === 'answer' && from.endsWith('/store') && text.startsWith('succeeded true')
 
 /** One who has heard them, in the order of time. */

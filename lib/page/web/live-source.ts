@@ -1,15 +1,19 @@
-// Live source: a cluster that runs, as its dashboard tells of it.
+// Live source: a cluster that runs, as its dashboard tells of it. It shows the present first, and then loads the past.
 //
 // It comes back by itself after whatever interrupted it, and goes on where it stood. A tab that nobody sees lets go of its connection: browsers have
 // few to one server, and a cluster that nobody looks at tells less.
 
 import { TraceError } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
-import { StreamReader, type Whole } from '../stream/index.js'
+import { Lag, lagMsMax, StreamReader, type Whole } from '../stream/index.js'
+import { Backfill } from './backfill.js'
 import { beganMsOf } from './clock.js'
 import type { FaultsNow, Source, SourceListener } from './source.js'
 
-const silenceMsMax = 10_000 // The dashboard says something every two seconds.
+const silenceMsMax = 10_000 // The dashboard says something twice a second.
+const lagCheckMs = 500
+/** A view that was live and has fallen so far behind starts again at the present. */
+const behindMsMax = 30_000
 const hiddenMsMax = 30_000
 const retryMsMax = 3_000
 const retryMsFirst = 100
@@ -28,19 +32,25 @@ export class LiveSource implements Source {
   title = 'a running cluster'
   beganMs: number | undefined
   #mark = ''
-  #hasRecords = false
+  readonly #lag = new Lag()
+  #lagTimer: ReturnType<typeof setInterval> | undefined
+  #wasLive = false // On this connection.
+  #backfill: Backfill | undefined
   #heardMs = performance.now()
   #isTold = false
   #isStopped = false
   #ending = new AbortController()
 
   start(listener: SourceListener): void {
+    this.#lagTimer = setInterval(() => this.#reportLag(listener), lagCheckMs)
     void this.#follow(listener)
   }
 
   stop(): void {
     this.#isStopped = true
     this.#ending.abort()
+    this.#backfill?.cancel()
+    clearInterval(this.#lagTimer)
   }
 
   readonly perform = (action: Action): Promise<string> => askCluster('deed', action)
@@ -70,6 +80,7 @@ export class LiveSource implements Source {
   async #listen(listener: SourceListener): Promise<void> {
     const ending = new AbortController()
     this.#ending = ending
+    this.#wasLive = false
     const stop = (): void => ending.abort()
     let silence = setTimeout(stop, silenceMsMax)
     let hidden: ReturnType<typeof setTimeout> | undefined
@@ -80,20 +91,17 @@ export class LiveSource implements Source {
     looked()
     document.addEventListener('visibilitychange', looked)
     try {
-      const answer = await fetch(`stream?after=${encodeURIComponent(this.#mark)}`, { signal: ending.signal })
-      if (answer.status === 401 || answer.status === 403) throw new Refused(refusalOf(answer.status))
-      if (!answer.ok || answer.body === null) throw new Error(refusalOf(answer.status))
       const reader = new StreamReader()
-      for await (const text of answer.body.pipeThrough(new TextDecoderStream()) as unknown as AsyncIterable<string>) {
+      for await (const text of piecesOf(`since=now&after=${encodeURIComponent(this.#mark)}`, ending.signal)) {
         clearTimeout(silence)
         silence = setTimeout(stop, silenceMsMax)
-        for (let at = 0; at < text.length; at += charactersAtOnce) {
-          if (at > 0) await pause()
-          const wholes = reader.take(text.slice(at, at + charactersAtOnce))
-          this.title = reader.head?.title ?? this.title
-          this.beganMs = beganMsOf(reader.head) ?? this.beganMs
-          for (const whole of wholes) await this.#take(whole, listener)
-        }
+        const wholes = reader.take(text)
+        this.title = reader.head?.title ?? this.title
+        this.beganMs = beganMsOf(reader.head) ?? this.beganMs
+        for (const whole of wholes) await this.#take(whole, listener)
+        const lagMs = this.#reportLag(listener)
+        if (this.#wasLive && lagMs !== undefined && lagMs > behindMsMax) return
+        this.#wasLive ||= lagMs === 0
       }
     } finally {
       clearTimeout(silence)
@@ -103,22 +111,66 @@ export class LiveSource implements Source {
     }
   }
 
-  async #take({ records, mark, isAnew }: Whole, listener: SourceListener): Promise<void> {
+  async #take(whole: Whole, listener: SourceListener): Promise<void> {
+    const { records, mark, isAnew, sinceUs = 0 } = whole
+    const endsSnapshot = this.#mark === '' && mark !== ''
     this.#heardMs = performance.now()
     this.#mark = mark
-    // Nothing that is known goes on from there.
-    if (isAnew && this.#hasRecords) listener.rewound(-1)
-    this.#hasRecords ||= records.length > 0
+    if (isAnew) this.#backfill?.cancel()
+    if (isAnew) listener.restarted(sinceUs)
     this.#tell(listener, '')
     for (let at = 0; at < records.length && !this.#isStopped; at += recordsAtOnce) {
       if (at > 0) await pause()
-      listener.records(records.slice(at, at + recordsAtOnce))
+      const some = records.slice(at, at + recordsAtOnce)
+      listener.records(some)
+      this.#backfill?.addLive(some)
     }
+    this.#lag.take(whole, performance.now())
+    if (endsSnapshot) void this.#loadPast(mark, listener)
+  }
+
+  async #loadPast(before: string, listener: SourceListener): Promise<void> {
+    const backfill = new Backfill()
+    this.#backfill = backfill
+    try {
+      const reader = new StreamReader()
+      for await (const text of piecesOf(`before=${encodeURIComponent(before)}`, backfill.signal)) {
+        for (const { records, mark } of reader.take(text)) {
+          backfill.addPast(records)
+          if (mark === before) return listener.backfilled(backfill.finish())
+        }
+      }
+    } catch {
+      // The time line then starts at the snapshot.
+    } finally {
+      if (this.#backfill === backfill) this.#backfill = undefined
+    }
+  }
+
+  #reportLag(listener: SourceListener): number | undefined {
+    const ms = this.#lag.msAt(performance.now())
+    const shownMs = ms === undefined ? undefined : ms > lagMsMax ? Math.round(ms / 1000) * 1000 : 0
+    listener.lagged(shownMs)
+    return shownMs
   }
 
   #tell(listener: SourceListener, text: string): void {
     if (this.#isTold !== (text !== '')) listener.told(text)
     this.#isTold = text !== ''
+  }
+}
+
+/** The text of a stream, in pieces between which the browser can handle input. */
+async function* piecesOf(query: string, signal: AbortSignal): AsyncGenerator<string> {
+  const answer = await fetch(`stream?${query}`, { signal })
+  if (answer.status === 401 || answer.status === 403) throw new Refused(refusalOf(answer.status))
+  if (!answer.ok || answer.body === null) throw new Error(refusalOf(answer.status))
+  for await (const text of answer.body.pipeThrough(new TextDecoderStream()) as unknown as AsyncIterable<string>) {
+    for (let at = 0; at < text.length; at += charactersAtOnce) {
+      if (at > 0) await pause()
+      signal.throwIfAborted()
+      yield text.slice(at, at + charactersAtOnce)
+    }
   }
 }
 

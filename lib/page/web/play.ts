@@ -64,6 +64,8 @@ export class Play {
   /** What the last action came to, or why nothing more comes. */
   readonly notice: Signal<Notice | undefined> = signal(undefined)
   readonly isOver: Signal<boolean> = signal(false)
+  /** See `SourceListener.lagged`. */
+  readonly lagMs: Signal<number | undefined> = signal(undefined)
   /** Another source that is to be shown in this one's place. */
   readonly successor: Signal<Source | undefined> = signal(undefined)
   #isDue = false
@@ -96,12 +98,18 @@ export class Play {
         this.chronicle.reach(us)
         this.#changed()
       },
-      rewound: us => {
-        this.chronicle.truncate(us)
-        this.story.truncate(us)
-        if (!this.isReplaying.value) this.heldUs.value = undefined
-        this.#askedUs = 0
+      rewound: us => this.#rewind(us),
+      restarted: us => {
+        this.follow()
+        this.#rewind(-1)
+        this.chronicle.startAt(us)
+      },
+      backfilled: story => {
+        this.story.adopt(story)
         this.#changed()
+      },
+      lagged: ms => {
+        this.lagMs.value = ms
       },
       paced: speed => {
         this.#speedBefore = speed
@@ -121,6 +129,14 @@ export class Play {
         this.#changed()
       }
     })
+  }
+
+  #rewind(us: number): void {
+    this.chronicle.truncate(us)
+    this.story.truncate(us)
+    if (!this.isReplaying.value) this.heldUs.value = undefined
+    this.#askedUs = 0
+    this.#changed()
   }
 
   /** What is shorter than a diagram shows at first fills it: a history may take microseconds. */

@@ -3,6 +3,7 @@
 import type { FaultList } from '../../faults/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
+import type { Story } from '../views/index.js'
 
 export interface Source {
   readonly kind: 'playground' | 'live' | 'file'
@@ -41,6 +42,12 @@ export interface SourceListener {
   reached(us: number): void
   /** What was told of after that time did not happen: it goes on from there. */
   rewound(us: number): void
+  /** A snapshot of that moment follows. It replaces all that is known. */
+  restarted(us: number): void
+  /** The past has been loaded. That story has it, and all records since. */
+  backfilled(story: Story): void
+  /** How far the records are behind the cluster. 0: not noticeably. Undefined: the present is still loading. */
+  lagged(ms: number | undefined): void
   /** Its time goes so fast from now on, though nobody asked for it. */
   paced(speed: number): void
   /** What takes long, or is interrupted, in a sentence; an empty one: no longer. */

@@ -101,10 +101,9 @@ function nearest(play: Play, us: number, withinUs: number): string {
 function Where({ play }: { readonly play: Play }) {
   const heldUs = play.heldUs.value
   const { kind, pace } = play.source
+  if (heldUs === undefined && kind === 'live' && !play.isOver.value) return <Freshness lagMs={play.lagMs.value} />
   if (heldUs === undefined || heldUs >= (play.frontUs.value ?? Number.POSITIVE_INFINITY))
-    return (
-      <p class="where soft">{play.isOver.value ? `the end, after ${duration(play.momentUs.value)}` : kind === 'live' ? 'live' : 'now'}</p>
-    )
+    return <p class="where soft">{play.isOver.value ? `the end, after ${duration(play.momentUs.value)}` : 'now'}</p>
   return (
     <p class="where">
       <button type="button" class="back" title="End" onClick={() => play.follow()}>
@@ -114,6 +113,15 @@ function Where({ play }: { readonly play: Play }) {
         {duration((play.frontUs.value ?? play.chronicle.untilUs) - heldUs)} back
         {pace !== undefined && <span class="hint">. What you do next happens from here on.</span>}
       </span>
+    </p>
+  )
+}
+
+function Freshness({ lagMs }: { readonly lagMs: number | undefined }) {
+  if (lagMs === undefined || lagMs === 0) return <p class="where soft">{lagMs === 0 ? 'live' : 'loading'}</p>
+  return (
+    <p class="where lagging" title="The cluster may have changed since the state that is shown">
+      {duration(lagMs * 1000)} behind
     </p>
   )
 }

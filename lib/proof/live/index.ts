@@ -1,8 +1,10 @@
 // live: chaos against a running cluster, with real clients, and its verdict.
 
+export { Connection } from './connection.js'
+export { credentialsOf } from './credentials.js'
 export { runOnThreads } from './experiment-host.js'
 export { liveFaultKinds } from './fault-plan.js'
-export { ObjectReader } from './object-reader.js'
+export { ObjectReader, toolHeaders } from './object-reader.js'
 export type { Round } from './round.js'
 export { LiveRun } from './run.js'
 export type { Target } from './target.js'

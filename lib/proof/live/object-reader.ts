@@ -8,7 +8,7 @@ import { credentialsOf } from './credentials.js'
 
 const timeoutMs = 10_000
 /** Rules of the API spare this user unless they name it, so a look at a cluster uses up none of their hits. */
-const headers = { 'impersonate-user': 'system:root', 'impersonate-group': 'system:masters' }
+export const toolHeaders = { 'impersonate-user': 'system:root', 'impersonate-group': 'system:masters' }
 const { nodes, pods, deployments, replicaSets, statefulSets, daemonSets, replicationControllers, jobs, cronJobs, events } = resources
 const kinds = [nodes, pods, deployments, replicaSets, statefulSets, daemonSets, replicationControllers, jobs, cronJobs, events]
 
@@ -39,7 +39,7 @@ export class ObjectReader {
 async function list(connection: Connection, resource: Resource): Promise<Exclude<Seen['objects'], string>> {
   // Version 0 is served from the watch cache, which needs no quorum.
   const path = `${resourcePath(resource)}?resourceVersion=0${resource === events ? '&fieldSelector=type%3DWarning' : ''}`
-  const answer = await connection.request({ method: 'GET', path, headers }, timeoutMs)
+  const answer = await connection.request({ method: 'GET', path, headers: toolHeaders }, timeoutMs)
   if (!answer.ok && answer.error.code === 404) return [] // Its group is switched off.
   if (!answer.ok) throw new Error(`The API does not list ${resource.plural}: ${answer.error.message}`)
   return (answer.value as { readonly items: readonly TracedObject[] }).items.map(item => {

@@ -59,6 +59,7 @@ export class Runtime implements Directory {
   #stopping = false
   #main!: Thread
   readonly #archive: Archive | undefined
+  readonly traceUs = (): number => this.#main.tracer?.nowUs() ?? 0 // The present moment of the trace.
   readonly outages: Outages
   readonly beganMs = machineMs() // Times of the trace count from here.
   readonly #timekeeper: Timekeeper
@@ -72,7 +73,7 @@ export class Runtime implements Directory {
     this.#log = new LogFile(this.#logFile(mainThread))
     this.clock = new ClusterClock(this.#clockShared)
     this.clock.set(options.clusterMs ?? Date.now(), options.scale ?? 1)
-    this.#archive = options.isTraced === true ? new Archive(() => this.#main.tracer?.nowUs() ?? 0) : undefined
+    this.#archive = options.isTraced === true ? new Archive(this.traceUs) : undefined
     this.outages = new Outages(this.where, this.facts, this.#archive)
     this.#timekeeper = new Timekeeper(this.clock, {
       turns: () => this.where.turns,

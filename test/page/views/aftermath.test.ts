@@ -29,12 +29,19 @@ const election = [
   store(faultUs + 6 * ms, 'b', 'leader', 'b')
 ]
 const back = store(faultUs + 300 * ms, 'a', 'follower', 'b')
+const written = { isConcerned: true, atUs: faultUs + 9 * ms }
+const rejected = { isConcerned: true, failure: 'connection refused' }
 
 /** `endUs` null: the fault is in force. */
-function accountOf(records: readonly TraceRecord[], endUs: number | null = faultUs, action = kill): FaultAccount {
+function accountOf(
+  records: readonly TraceRecord[],
+  endUs: number | null = faultUs,
+  action = kill,
+  write: FaultAccount['write'] = written
+): FaultAccount {
   const aftermath = new Aftermath()
   aftermath.add([...before, action, ...records, message(faultUs + 5_000 * ms, {})].sort((a, b) => a.atUs - b.atUs))
-  return aftermath.accountOf(aftermath.faultsAfter(0)[0] as ActionRecord, endUs ?? undefined)
+  return aftermath.accountOf(action, endUs ?? undefined, write)
 }
 
 const told = (account: FaultAccount, inForce: string[] = []): string[] => [...milestoneLines(account), ...verdictLines(account, inForce)]
@@ -46,11 +53,11 @@ t.test('a leader is killed and comes back', async t => {
 })
 
 t.test('what never happens is said so', async t => {
-  const account = accountOf(election.slice(0, 1), null)
+  const account = accountOf(election.slice(0, 1), null, kill, rejected)
   t.strictSame(told(account, ['kill-1']), [
     'not noticed: no election, and no node or workload was marked',
     'no new leader',
-    'no write was seen in 5 s',
+    'no write succeeded in 5 s: connection refused',
     'not well after 5 s:',
     '  kill-1 is in force: `kabuki chaos heal kill-1` ends it',
     ...['  no store leads', '  a is down']
@@ -71,8 +78,24 @@ t.test('what was wrong before is waited for only by whoever heals', async t => {
   t.equal(accountOf(records, faultUs, { ...kill, deed: 'heal', isHarm: false }).wellUs, undefined)
 })
 
-t.test('a write is seen although nobody watched what messages say', async t => {
-  const asked = message(faultUs + ms, { kind: 'ask', type: 'txn', from: 'a/apiserver', to: 'b/store' })
-  const answers = [message(faultUs + 2 * ms, { cause: 7 }), message(faultUs + 3 * ms, { cause: faultUs + ms })]
-  t.equal(accountOf([asked, ...answers]).writeUs, faultUs + 3 * ms)
+t.test('all is not well before a write through the API succeeds, whatever the store acknowledges', async t => {
+  const records = [...election, wrote(faultUs + 9 * ms), back]
+  t.equal(accountOf(records, faultUs, kill, rejected).wellUs, undefined)
+  const late = accountOf(records, faultUs, kill, { ...rejected, atUs: faultUs + 800 * ms })
+  t.strictSame(told(late).slice(2), ['first write after 800 ms', 'all well after 800 ms'])
+})
+
+t.test('lines that cannot apply to a fault are left out', async t => {
+  const linesOf = (target: string, isConcerned: boolean): string[] =>
+    milestoneLines(accountOf([web(faultUs + 20 * ms, 0)], null, { ...kill, targets: [target] }, { ...written, isConcerned }))
+  t.strictSame(linesOf('a/apiserver', true), ['first write after 9 ms'])
+  t.strictSame(linesOf('c/store', true), ['first write after 9 ms'])
+  t.strictSame(linesOf('worker-1/kube-proxy', false), [])
+  t.strictSame(linesOf('pod/default/web-0', false), ['noticed after 20 ms'])
+})
+
+t.test('a stream that lags gives no verdict on what it has not seen', async t => {
+  const aftermath = new Aftermath()
+  aftermath.add([...before, kill, message(faultUs + 5_000 * ms, {})])
+  t.equal(aftermath.accountOf(kill, faultUs, { isConcerned: false }, faultUs - ms).wellUs, undefined)
 })

@@ -78,7 +78,7 @@ export class Tiles {
   }
 
   #tile(at: number, columnUs: number, manner: Manner, nowMs: number): Tile {
-    const key = `${columnUs} ${at}`
+    const key = `${this.#chronicle.rewrites} ${columnUs} ${at}`
     const known = this.#tiles.get(key)
     const { changes } = this.#chronicle
     if (known !== undefined && (known.isWhole || known.changes === changes || nowMs - known.madeMs < staleMs)) return known

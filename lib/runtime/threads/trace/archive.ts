@@ -139,7 +139,8 @@ export class Archive {
 
   #forget(old: TraceRecord): void {
     const of = old.what === 'actor' ? old.address : old.what
-    if (old.what === 'actor' && old.state === 'down') this.#old.delete(of)
+    // An actor with a thread of its own is missed for as long as it is down. Others come and go without a limit.
+    if (old.what === 'actor' && old.state === 'down' && old.thread !== old.address) this.#old.delete(of)
     else this.#old.set(of, old)
   }
 }

@@ -1,0 +1,122 @@
+// First write: when a user could first write after a fault. A probe creates one Event over HTTPS, at the address that kubectl uses.
+//
+// Guarantee: the probe is no hit of an API rule, so it never uses up a fault that is meant for the client under test. It asks as the user
+// whom rules spare, and itself waits for the rules that hit every write. It stops when it has succeeded, or when nobody asks any more.
+
+import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { concernsWrites, writeDelayMs } from '../../faults/index.js'
+import type { ApiRule } from '../../kubernetes/apiserver/index.js'
+import { Connection, credentialsOf, toolHeaders } from '../../proof/live/index.js'
+import type { ActionRecord } from '../../runtime/trace/index.js'
+import { secondsText } from '../api.js'
+import type { Cluster } from '../cluster.js'
+import type { LoggedAction } from './page.js'
+
+export interface FirstWrite {
+  readonly action: ActionRecord
+  /** The fault hits something that every write passes. */
+  readonly isConcerned: boolean
+  /** When the API acknowledged the write, as a moment of the trace. */
+  atUs?: number
+  /** Why the latest attempt has not succeeded. */
+  failure?: string
+}
+
+interface Params {
+  /** The fault or healing. Without it, the call only loads this code, which would otherwise count as time without writes. */
+  readonly id?: string
+  /** Write nothing after a fault that does not concern writes. */
+  readonly ifConcerned?: boolean
+}
+
+const retryMs = 50
+/** After so long, another attempt starts beside one that hangs: it may reach another apiserver. */
+const patienceMs = 1_000
+const attemptMs = 30_000
+const unaskedMsMax = 10_000
+const namespace = 'kube-system'
+const alreadyExists = 409
+
+const probes = new WeakMap<LoggedAction, Probe>()
+
+/** Returns what is known so far. Null: the fault is not among the latest. */
+export async function firstWriteAfter(cluster: Cluster, { id = '', ifConcerned = false }: Params): Promise<FirstWrite | null> {
+  const { host, injector } = await cluster.faults()
+  const logged = cluster.actions.latest(id)
+  if (logged === undefined) return null
+  let probe = probes.get(logged)
+  if (probe === undefined) {
+    const rules = (): readonly ApiRule[] => injector.conditions.api
+    const isConcerned = concernsWrites(logged.record, host.parts.targets.parts(), rules())
+    probe = new Probe(cluster, id, rules, { action: logged.action, isConcerned })
+    probes.set(logged, probe)
+  }
+  if (probe.result.isConcerned || !ifConcerned) probe.keepTrying()
+  return probe.result
+}
+
+class Probe {
+  readonly result: FirstWrite
+  readonly #cluster: Cluster
+  readonly #rules: () => readonly ApiRule[]
+  readonly #event: object
+  readonly #connections = new Set<Connection>()
+  #untilMs = 0
+  #isRunning = false
+
+  constructor(cluster: Cluster, id: string, rules: () => readonly ApiRule[], result: FirstWrite) {
+    this.result = result
+    this.#cluster = cluster
+    this.#rules = rules
+    this.#event = eventOf(id, secondsText(cluster.runtime.clock.nowMs()))
+  }
+
+  keepTrying(): void {
+    this.#untilMs = performance.now() + unaskedMsMax
+    if (!this.#isRunning) void this.#run()
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true
+    const { result } = this
+    const beganMs = performance.now()
+    while (result.atUs === undefined && performance.now() < this.#untilMs && !this.#cluster.isStopping) {
+      const isHeld = performance.now() - beganMs < writeDelayMs(this.#rules())
+      const failure = isHeld
+        ? 'an API rule fails or holds every write'
+        : await Promise.race([this.#attempt().catch(String), sleep(patienceMs, 'the API does not respond', { ref: false })])
+      if (failure !== undefined) result.failure = failure
+      await sleep(retryMs, undefined, { ref: false })
+    }
+    for (const connection of this.#connections) connection.close()
+    this.#isRunning = false
+  }
+
+  /** Returns why it failed. Like each run of kubectl, it opens its own connection. */
+  async #attempt(): Promise<string | undefined> {
+    const { apiUrl: api, dataDir, runtime } = this.#cluster
+    const connection = new Connection(credentialsOf({ api, dataDir }), 'HTTP/1.1')
+    this.#connections.add(connection)
+    const request = { method: 'POST', path: `/api/v1/namespaces/${namespace}/events`, body: this.#event, headers: toolHeaders }
+    const response = await connection.request(request, attemptMs)
+    connection.close()
+    this.#connections.delete(connection)
+    // If the Event exists, an earlier attempt was stored and its response is late or lost.
+    if (!response.ok && response.error.code !== alreadyExists) return response.error.message
+    this.result.atUs ??= runtime.traceUs()
+    return undefined
+  }
+}
+
+const eventOf = (id: string, time: string): object => ({
+  metadata: { name: `kabuki-first-write.${randomBytes(8).toString('hex')}` },
+  involvedObject: { apiVersion: 'v1', kind: 'Namespace', name: namespace, namespace },
+  type: 'Normal',
+  reason: 'FirstWrite',
+  message: `The API accepts writes after ${id}`,
+  source: { component: 'kabuki' },
+  firstTimestamp: time,
+  lastTimestamp: time,
+  count: 1
+})

@@ -1,0 +1,26 @@
+// Lag: how far the reader of a stream is behind the cluster, whether the server, the connection or the reader itself is slow.
+//
+// The two clocks need not agree: the mark that arrived fastest relates them.
+
+import type { MarkTimes } from './stream-reader.js'
+
+/** A view that is further behind says so. */
+export const lagMsMax = 3_000
+
+export class Lag {
+  /** The reader has every state up to this moment of the trace. It is undefined until a snapshot is complete. */
+  untilUs: number | undefined
+  #originMs = Number.POSITIVE_INFINITY // When the trace began, on the reader's clock.
+
+  /** Call it when the records before that mark have been processed. */
+  take({ sentUs, untilUs, isAnew }: MarkTimes & { readonly isAnew: boolean }, nowMs: number): void {
+    if (isAnew) this.untilUs = undefined
+    if (isAnew) this.#originMs = Number.POSITIVE_INFINITY
+    if (sentUs !== undefined) this.#originMs = Math.min(this.#originMs, nowMs - sentUs / 1000)
+    this.untilUs = untilUs ?? this.untilUs
+  }
+
+  msAt(nowMs: number): number | undefined {
+    return this.untilUs === undefined ? undefined : Math.max(0, nowMs - this.#originMs - this.untilUs / 1000)
+  }
+}

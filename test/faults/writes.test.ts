@@ -1,0 +1,33 @@
+// Which faults can keep a user from writing.
+
+import t from 'tap'
+import { concernsWrites, readFault, writeDelayMs } from '../../lib/faults/index.js'
+import type { ApiRule } from '../../lib/kubernetes/apiserver/index.js'
+
+const rule = (more: Partial<ApiRule>): ApiRule => ({ id: 'api-1', effect: { is: 'fail', code: 500 }, ...more })
+
+t.test('only rules that hit every write of the administrator hold up the first write', async t => {
+  for (const more of [
+    {},
+    { user: 'kubernetes-admin' },
+    { verbs: ['create', 'update', 'patch'] },
+    { resource: '-leases' },
+    { changes: true }
+  ])
+    t.equal(writeDelayMs([rule(more)]), Number.POSITIVE_INFINITY, JSON.stringify(more))
+  for (const more of [{ user: 'ann' }, { from: ['a'] }, { verbs: ['get'] }, { resource: 'pods' }, { times: 1 }, { share: 0.5 }])
+    t.equal(writeDelayMs([rule(more)]), 0, JSON.stringify(more))
+  const delay = rule({ effect: { is: 'wait', at: 'before', delayMs: 100 } })
+  t.equal(writeDelayMs([delay, delay, rule({ effect: { is: 'watch', how: 'hold' } })]), 200)
+})
+
+t.test('a fault concerns writes if it hits an apiserver or the store', async t => {
+  const addresses = ['a/apiserver', 'a/scheduler', 'a/store', 'b/store', 'node/kubelet']
+  const parts = addresses.map(address => ({ address, thread: address, actor: address.split('/')[1] as string }))
+  const concerns = (command: string): boolean => {
+    const [action, ...targets] = command.split(' ')
+    return concernsWrites({ id: '', fault: readFault({ action, targets }), targets }, parts, [])
+  }
+  for (const command of ['kill a/apiserver', 'pause a', 'fill-disk b', 'cut a', 'cut a b', 'heal']) t.ok(concerns(command), command)
+  for (const command of ['kill a/scheduler', 'cut node', 'cut node a', 'crash pod/web', 'resume node']) t.notOk(concerns(command), command)
+})
