@@ -45,6 +45,12 @@ t.test('a cluster with a workload', { skip, timeout: 600_000 }, async t => {
     t.type((await chaos('heal --all --wait')).said.firstWriteAfterMs, 'number', 'but afterwards')
   })
 
+  await t.test('--wait does not miss a node that was removed', async t => {
+    await cluster.kabukiOk('node', 'add')
+    await cluster.kabukiOk('node', 'remove', 'worker-3')
+    t.strictSame((await chaos('heal --all --wait')).said.problems, [])
+  })
+
   await t.test('--wait is bounded, and leaves the fault in force', async t => {
     const { code, said } = await chaos('pause worker-1/kube-proxy --wait --timeout 1s')
     t.equal(code, 1)

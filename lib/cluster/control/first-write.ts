@@ -30,7 +30,9 @@ interface Params {
   readonly ifConcerned?: boolean
 }
 
-const retryMs = 50
+const retryMsMin = 50
+/** Of the time that it has tried: a long outage needs less precision, and every attempt costs a handshake. */
+const retryShare = 0.02
 /** After so long, another attempt starts beside one that hangs: it may reach another apiserver. */
 const patienceMs = 1_000
 const attemptMs = 30_000
@@ -87,7 +89,7 @@ class Probe {
         ? 'an API rule fails or holds every write'
         : await Promise.race([this.#attempt().catch(String), sleep(patienceMs, 'the API does not respond', { ref: false })])
       if (failure !== undefined) result.failure = failure
-      await sleep(retryMs, undefined, { ref: false })
+      await sleep(Math.max(retryMsMin, (performance.now() - beganMs) * retryShare), undefined, { ref: false })
     }
     for (const connection of this.#connections) connection.close()
     this.#isRunning = false
@@ -104,7 +106,7 @@ class Probe {
     this.#connections.delete(connection)
     // If the Event exists, an earlier attempt was stored and its response is late or lost.
     if (!response.ok && response.error.code !== alreadyExists) return response.error.message
-    this.result.atUs ??= runtime.traceUs()
+    this.result.atUs ??= runtime.archive?.nowUs() ?? 0
     return undefined
   }
 }

@@ -76,6 +76,7 @@ export async function endMachine(cluster: Cluster, machine: string, reason: stri
     if (left.length === 0) break
     await Promise.all(left.map(({ address }) => runtime.killActor(address, reason)))
   }
+  runtime.archive?.retired(address => machineOf(address) === machine, 'it was removed from the cluster')
   await endFaults(cluster, machine)
   wipeDisk(runtime.dataDir, machine)
 }

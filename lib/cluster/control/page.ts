@@ -59,7 +59,7 @@ export class ActionLog {
   add({ runtime }: Cluster, record: FaultRecord, isHarm: boolean): void {
     const { fault, sentence: text, targets, sinceMs } = record
     // The wall clock counts whole milliseconds, and a cause must not come after its effect.
-    const atUs = Math.max(0, Math.round(runtime.traceUs() - (Date.now() - sinceMs + 1) * 1000))
+    const atUs = Math.max(0, Math.round((runtime.archive?.nowUs() ?? 0) - (Date.now() - sinceMs + 1) * 1000))
     const logged: LoggedAction = { record, action: { what: 'deed', atUs, deed: fault.action, text, targets, isHarm } }
     if (this.#actions.push(logged) > actionsMax) this.#actions.shift()
     if (this.#isAsked) void runtime.call(dashboard, tellTimeoutMs, 'done', logged.action)

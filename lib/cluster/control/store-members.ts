@@ -32,7 +32,18 @@ const hints: Readonly<Record<string, string>> = {
   'too many learners': '; promote or remove the one there is'
 }
 
-export async function changeMembers(cluster: Cluster, { action, address, isLearner = false }: MembersParams): Promise<StoreMembers> {
+export async function changeMembers(cluster: Cluster, params: MembersParams): Promise<StoreMembers> {
+  const members = await askMembers(cluster, params)
+  retireRemoved(cluster, members)
+  return members
+}
+
+/** A member that is removed while it is down cannot say so itself, and the dashboard would go on missing it. */
+function retireRemoved({ runtime }: Cluster, { removed }: StoreMembers): void {
+  runtime.archive?.retired(address => removed.includes(address), 'it was removed from the store')
+}
+
+async function askMembers(cluster: Cluster, { action, address, isLearner = false }: MembersParams): Promise<StoreMembers> {
   const { runtime } = cluster
   const stores = storesOf(cluster)
   if (stores.length === 0) throw new Error('this cluster has no store of its own')
@@ -60,6 +71,7 @@ export async function replaceMembers(cluster: Cluster, { add, remove }: ReplaceP
   if (stores.length === 0) throw new Error('this cluster has no store of its own')
   const wish = { add: typeof add === 'object' ? add : await comingOf(cluster, add, remove), remove }
   const outcome = await cluster.runtime.call(leaderOf(cluster, stores), timeoutMs, 'replaceMembers', wish)
+  if (outcome.ok) retireRemoved(cluster, outcome.value)
   return { wish, outcome: outcome.ok ? outcome.value : outcome.error }
 }
 

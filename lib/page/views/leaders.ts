@@ -31,5 +31,5 @@ function isOutdated({ address, actor, facts }: ActorRecord, claims: readonly Act
   return rivals.some(other => other.address === chronicle.objectAt(lease, us)?.spec?.holderIdentity?.split('_')[0])
 }
 
-/** It is down because it is no member of the store any more, or a user's controller that was removed: nobody misses it. */
+/** It is down because it is no member of the store any more, or its machine was removed: nobody misses it. */
 export const hasLeft = (reason: string): boolean => /was removed from the (store|cluster)/.test(reason)

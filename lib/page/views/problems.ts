@@ -14,5 +14,10 @@ export function problemsAt(chronicle: Chronicle, us: number): Problem[] {
   const left = new Set(actors.flatMap(({ address, reason }) => (hasLeft(reason) ? [machineOf(address)] : [])))
   const isRemoved = ({ address, actor }: Part): boolean => (actor === 'store' || actor === 'etcd') && left.has(machineOf(address))
   const { cuts, slowMs } = chronicle.networkAt(us)
-  return problemsOf({ parts: actors.filter(part => !isRemoved(part)), cuts, slowMs, objects: chronicle.objectRecordsAt(us) })
+  return problemsOf({
+    parts: actors.filter(part => !hasLeft(part.reason) && !isRemoved(part)),
+    cuts,
+    slowMs,
+    objects: chronicle.objectRecordsAt(us)
+  })
 }

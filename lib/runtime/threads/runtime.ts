@@ -58,8 +58,7 @@ export class Runtime implements Directory {
   #ordinalLast = 0
   #stopping = false
   #main!: Thread
-  readonly #archive: Archive | undefined
-  readonly traceUs = (): number => this.#main.tracer?.nowUs() ?? 0 // The present moment of the trace.
+  readonly archive: Archive | undefined
   readonly outages: Outages
   readonly beganMs = machineMs() // Times of the trace count from here.
   readonly #timekeeper: Timekeeper
@@ -73,12 +72,12 @@ export class Runtime implements Directory {
     this.#log = new LogFile(this.#logFile(mainThread))
     this.clock = new ClusterClock(this.#clockShared)
     this.clock.set(options.clusterMs ?? Date.now(), options.scale ?? 1)
-    this.#archive = options.isTraced === true ? new Archive(this.traceUs) : undefined
-    this.outages = new Outages(this.where, this.facts, this.#archive)
+    this.archive = options.isTraced === true ? new Archive(() => this.#main.tracer?.nowUs() ?? 0) : undefined
+    this.outages = new Outages(this.where, this.facts, this.archive)
     this.#timekeeper = new Timekeeper(this.clock, {
       turns: () => this.where.turns,
       clockMoved: () => this.#everyThread(handle => handle.remote.clockMoved()),
-      changed: () => this.#archive?.clock(this.clock)
+      changed: () => this.archive?.clock(this.clock)
     })
     this.#watchdog = new Watchdog(options.hungAfterMs ?? 10_000, name => void this.killThread(name, 'hung'))
   }
@@ -101,7 +100,7 @@ export class Runtime implements Directory {
       exit: () => undefined // The main thread ends with the process.
     })
     this.where.add(new ThreadHandle(own.ordinal, mainThread, control, this.#main))
-    this.#archive?.clock(this.clock)
+    this.archive?.clock(this.clock)
     return this
   }
 
@@ -149,18 +148,18 @@ export class Runtime implements Directory {
   }
 
   async started(thread: number, address: string, actor: string, parent: string, atUs: number): Promise<void> {
-    this.#archive?.started(thread, address, actor, atUs)
+    this.archive?.started(thread, address, actor, atUs)
     const handle = this.where.thread(thread)
     if (handle?.actors.has(address) === false) this.where.place(handle, address, actor, parent)
   }
 
   async shown(address: string, facts: Facts, atUs: number): Promise<void> {
-    this.#archive?.shown(address, facts, atUs)
+    this.archive?.shown(address, facts, atUs)
     if (!this.where.isSilent(address)) this.facts.show(address, facts)
   }
 
   async ended(thread: number, address: string, reason: string, atUs: number): Promise<void> {
-    this.#archive?.ended(address, reason, atUs)
+    this.archive?.ended(address, reason, atUs)
     const handle = this.where.thread(thread)
     if (handle === undefined) return
     this.#forget(handle, address, reason)
@@ -177,8 +176,8 @@ export class Runtime implements Directory {
   }
 
   async recollect(progress: Progress): Promise<Recollection> {
-    if (this.#archive === undefined) throw new Error('this cluster keeps no trace')
-    return this.#archive.since(progress)
+    if (this.archive === undefined) throw new Error('this cluster keeps no trace')
+    return this.archive.since(progress)
   }
 
   // Threads -----------------------------------------------------------------------------------------
@@ -205,7 +204,7 @@ export class Runtime implements Directory {
   async pauseThread(name: string): Promise<boolean> {
     const handle = this.where.named(name)
     if (handle?.worker === undefined) return false
-    this.#archive?.threadPaused(handle.actors.keys(), true)
+    this.archive?.threadPaused(handle.actors.keys(), true)
     return handle.pause()
   }
 
@@ -213,7 +212,7 @@ export class Runtime implements Directory {
     const handle = this.where.named(name)
     if (handle === undefined || this.where.hasNoPower(handle)) return false
     handle.resume()
-    this.#archive?.threadPaused(handle.actors.keys(), false)
+    this.archive?.threadPaused(handle.actors.keys(), false)
     return true
   }
 
@@ -228,7 +227,7 @@ export class Runtime implements Directory {
     let isPaused = false
     await handle?.unlessPaused(async thread => (isPaused = await thread.pause(address)))
     isPaused ||= handle?.paused === true // A paused thread does it when it goes on.
-    if (isPaused) this.#archive?.actorPaused(address, true)
+    if (isPaused) this.archive?.actorPaused(address, true)
     return isPaused
   }
 
@@ -236,7 +235,7 @@ export class Runtime implements Directory {
   async resumeActor(address: string): Promise<boolean> {
     const handle = this.where.isSilent(address) ? undefined : this.where.of(address)
     await handle?.unlessPaused(thread => thread.resume(address))
-    if (handle !== undefined) this.#archive?.actorPaused(address, false)
+    if (handle !== undefined) this.archive?.actorPaused(address, false)
     return handle !== undefined
   }
 
@@ -246,7 +245,7 @@ export class Runtime implements Directory {
 
   async setFaults(faults: NetworkFaults): Promise<void> {
     this.faults = faults
-    this.#archive?.network(faults)
+    this.archive?.network(faults)
     await this.#everyThread(handle => handle.remote.setFaults(faults))
   }
 
@@ -317,7 +316,7 @@ export class Runtime implements Directory {
   /** What each thread is given that is its own. */
   #ownOf(name: string): Pick<WorkerSetup, 'ordinal' | 'name' | 'journalRoot' | 'seed' | 'trace' | 'portMemory'> {
     const ordinal = ++this.#ordinalLast
-    const trace = this.#archive && { memory: this.#archive.memoryFor(ordinal, name), beganMs: this.beganMs }
+    const trace = this.archive && { memory: this.archive.memoryFor(ordinal, name), beganMs: this.beganMs }
     return { ordinal, name, journalRoot: path.join(this.dataDir, 'disks'), seed: this.#seed, trace, portMemory: this.portMemory }
   }
 
@@ -371,7 +370,7 @@ export class Runtime implements Directory {
     this.where.remove(handle)
     this.#watchdog.forget(handle.control)
     const dead = new Map(handle.actors)
-    this.#archive?.threadEnded(handle.ordinal, reason, dead.keys())
+    this.archive?.threadEnded(handle.ordinal, reason, dead.keys())
     this.#epitaphs.set(handle.ordinal, { reason, addresses: reason === 'empty' ? [] : [...dead.keys()] })
     if (this.#epitaphs.size > epitaphsKept) this.#epitaphs.delete(this.#epitaphs.keys().next().value as number)
     for (const address of dead.keys()) this.#forget(handle, address, reason)

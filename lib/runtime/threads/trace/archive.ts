@@ -41,7 +41,7 @@ export interface Remembered {
 }
 
 export class Archive {
-  readonly #nowUs: () => number
+  readonly nowUs: () => number
   readonly #threads = new Map<number, Remembered>()
   readonly #dead: number[] = []
   readonly #actors = new Map<string, ActorRecord>() // Those that live.
@@ -51,7 +51,7 @@ export class Archive {
   readonly #old = new Map<string, TraceRecord>() // How everything was by then.
 
   constructor(nowUs: () => number) {
-    this.#nowUs = nowUs
+    this.nowUs = nowUs
   }
 
   /** Where that thread is to note what happens. */
@@ -86,26 +86,35 @@ export class Archive {
   }
 
   endedNow(actors: Iterable<string>, reason: string): void {
-    for (const address of actors) this.ended(address, reason, this.#nowUs())
+    for (const address of actors) this.ended(address, reason, this.nowUs())
+  }
+
+  /** Those of the dead will not come back. That reason replaces the one of their death. */
+  retired(isMeant: (address: string) => boolean, reason: string): void {
+    const last = new Map<string, ActorRecord>()
+    for (const record of [...this.#old.values(), ...this.#states])
+      if (record.what === 'actor' && isMeant(record.address)) last.set(record.address, record)
+    for (const record of last.values())
+      if (record.state === 'down' && record.reason !== reason) this.#tell({ ...record, atUs: this.nowUs(), reason })
   }
 
   actorPaused(address: string, isPaused: boolean): void {
     if (isPaused) this.#held.add(address)
     else this.#held.delete(address)
-    this.#change(address, this.#nowUs(), { state: isPaused ? 'paused' : 'running' })
+    this.#change(address, this.nowUs(), { state: isPaused ? 'paused' : 'running' })
   }
 
   threadPaused(actors: Iterable<string>, isPaused: boolean): void {
-    const atUs = this.#nowUs()
+    const atUs = this.nowUs()
     for (const address of actors) this.#change(address, atUs, { state: isPaused || this.#held.has(address) ? 'paused' : 'running' })
   }
 
   network({ cut: cuts, slowMs }: NetworkFaults): void {
-    this.#tell({ what: 'network', atUs: this.#nowUs(), cuts, slowMs })
+    this.#tell({ what: 'network', atUs: this.nowUs(), cuts, slowMs })
   }
 
   clock(clock: ClusterClock): void {
-    this.#tell({ what: 'clock', atUs: this.#nowUs(), clusterMs: clock.nowMs(), scale: clock.scale })
+    this.#tell({ what: 'clock', atUs: this.nowUs(), clusterMs: clock.nowMs(), scale: clock.scale })
   }
 
   /** At first, with a progress of zeros, everything. */
@@ -113,7 +122,7 @@ export class Archive {
     const threads = [...this.#threads.values()].filter(({ ordinal }) => ordinal > thread)
     const old = state < this.#forgotten ? [...this.#old.values()] : []
     return {
-      nowUs: this.#nowUs(),
+      nowUs: this.nowUs(),
       threads,
       states: [...old, ...this.#states.slice(Math.max(0, state - this.#forgotten))],
       progress: { thread: Math.max(thread, ...threads.map(({ ordinal }) => ordinal)), state: this.#forgotten + this.#states.length }
