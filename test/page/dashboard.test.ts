@@ -65,6 +65,8 @@ const configMap = (name: string, more: object = {}) => ({
   ...more
 })
 put('configmaps/default/old', configMap('old'))
+for (const n of [1, 2]) put('configmaps/default/busy', configMap('busy', { n }))
+put('events/default/old', { apiVersion: 'v1', kind: 'Event', metadata: { name: 'old' }, type: 'Normal' })
 host.start('root/dashboard', dashboard, { token, title: 'a test', controlSocket: '/nowhere', stores, apiservers: [] })
 await until('it listens', async () => owner !== '')
 
@@ -220,7 +222,7 @@ t.test('a stream can start at the present, and the past comes in a second reques
   const versionsIn = (id: number): number[] =>
     wholesOf(id).flatMap(({ records }) => records.flatMap((one: any) => (one.key === 'configmaps/default/busy' ? [one.object.n] : [])))
   const whole = ask(`/${token}/stream`)
-  for (const n of [1, 2, 3]) put('configmaps/default/busy', configMap('busy', { n }))
+  put('configmaps/default/busy', configMap('busy', { n: 3 }))
   await until('all versions', async () => versionsIn(whole).length === 3)
   const present = ask(`/${token}/stream?since=now`)
   const { mark } = await until('the snapshot', async () => wholesOf(present).find(({ untilUs }) => untilUs !== undefined))
@@ -228,6 +230,11 @@ t.test('a stream can start at the present, and the past comes in a second reques
   const [past, unknown] = [ask(`/${token}/stream?before=${mark}`), ask(`/${token}/stream?before=other.1`)]
   await until('the past', async () => sent.get(past)?.ended && sent.get(unknown)?.aborted)
   t.strictSame([versionsIn(past), wholesOf(past).at(-1)?.mark], [[1, 2, 3], mark])
+  t.strictSame(
+    [present, past].map(id => sent.get(id).text.includes('events/default/old')),
+    [false, true],
+    'earlier Events are a part of the past'
+  )
 })
 
 t.test('who does not read is sent one piece, and the others all', async t => {

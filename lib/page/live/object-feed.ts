@@ -3,6 +3,8 @@
 // Guarantee: each revision of an object is told once, in order, whatever becomes of the member that tells it. Where the store has compacted what it
 // had not told yet, or the feed has fallen far behind, the present state follows, with what was deleted meanwhile.
 //
+// It starts at the present. Earlier Events and earlier versions of objects are most of a busy cluster's data, and come afterwards.
+//
 // What a Secret holds is not told: pictures and saved traces are passed on.
 //
 // What happened before somebody looked has no time of its own: an object says itself, to the second, when it was last written.
@@ -20,20 +22,29 @@ type Told = ObjectRecord | ObjectText
 
 export interface ObjectListener {
   readonly nowMs: number
+  run(flow: Flow<void>): void
   /** The present moment of the trace. */
   nowUs(): number
   /** The moment of the trace at which the cluster's clock showed that. */
   usAt(clusterMs: number): number
   objects(records: readonly Told[]): void
+  /** Objects that were there at the start and have not been told. */
+  unchanged(records: readonly Told[]): void
+  /** The versions before those of the start, in order. */
+  earlier(records: readonly Told[]): void
 }
 
 const objects = { key: '/registry/', end: '/registry0' }
+const eventKeys = { key: '/registry/events/', end: '/registry/events0' }
+const allButEvents = [
+  { key: objects.key, end: eventKeys.key },
+  { key: eventKeys.end, end: objects.end }
+]
 /** Not only objects: so every revision shows itself, and a member that is behind shows by its silence. */
 const everyKey = { key: '\0', end: '\0' }
 const revisionsMax = 4096 // Of what was before.
-/** After so long it skips to the present: while it replays the past, and while it lags. */
-const replayMsMax = 1_500
-const behindMsMax = 10_000
+const earlierBytesMax = 16 << 20
+const behindMsMax = 10_000 // Then it skips to the present.
 const checkMs = 500
 const loadDeadlineMs = 10_000
 const openTimeoutMs = 2_000
@@ -51,11 +62,16 @@ export interface Named {
 }
 
 export class ObjectFeed {
+  /** What it is loading. `store`: the store has not responded yet. */
+  awaits: 'store' | 'present' | 'past' | 'nothing' = 'store'
   readonly #store: StoreClient
   readonly #listener: ObjectListener
   readonly #known = new Set<string>()
   #revision = 0
-  #pastRevision = 0 // What came up to here happened before somebody looked.
+  /** The keys that have been told, until the Events are loaded. */
+  #touched: Set<string> | undefined = new Set()
+  /** When each object of the start was last written, until the past is loaded. */
+  readonly #startUs = new Map<string, number>()
   #lastUs = 0
   /** The store had that revision at that moment. */
   #checked = { revision: 0, atUs: 0 }
@@ -65,13 +81,9 @@ export class ObjectFeed {
     this.#listener = listener
   }
 
-  get hasReachedPresent(): boolean {
-    return this.#revision > 0 && this.#revision >= this.#pastRevision
-  }
-
   /** The moment since which changes are missing. Undefined: the store has reported none that the feed lacks. */
   get behindSinceUs(): number | undefined {
-    if (this.#revision < this.#pastRevision) return this.#lastUs
+    if (this.awaits === 'present') return 0
     return this.#revision < this.#checked.revision ? this.#checked.atUs : undefined
   }
 
@@ -110,15 +122,81 @@ export class ObjectFeed {
     const current = yield* this.#store.revision(deadlineMs)
     if (!current.ok) return false
     const newest = current.value.revision
-    this.#pastRevision = newest
-    for (let back = this.#revision === 0 ? revisionsMax : 0; ; back >>= 1) {
-      const at = Math.max(1, newest - back)
-      const kvs = yield* this.#store.all(objects, at, deadlineMs)
-      if (kvs === 'failed' || (kvs === 'compacted' && back === 0)) return false
-      if (kvs === 'compacted') continue
-      this.#replace(kvs, at)
-      return true
+    const isFirst = this.#revision === 0
+    if (isFirst) this.awaits = 'present'
+    const kvs = yield* this.#list(isFirst ? allButEvents : [objects], newest)
+    if (isFirst) this.awaits = kvs === undefined ? 'store' : 'past'
+    if (kvs === undefined) return false
+    const told = this.#replace(kvs, newest)
+    if (!isFirst) return true
+    for (const { key, atUs } of told) this.#startUs.set(objects.key + key, atUs)
+    this.#listener.run(this.#loadPast(newest, new Map(kvs.map(kv => [kv.key, kv.modRevision]))))
+    return true
+  }
+
+  *#list(ranges: readonly (typeof objects)[], revision: number): Flow<StoreKeyValue[] | undefined> {
+    let all: StoreKeyValue[] = []
+    for (const range of ranges) {
+      const kvs = yield* this.#store.all(range, revision, this.#listener.nowMs + loadDeadlineMs)
+      if (typeof kvs === 'string') return undefined
+      all = all.concat(kvs)
     }
+    return all
+  }
+
+  /** `told`: the revision of each object at the start. */
+  *#loadPast(startRevision: number, told: ReadonlyMap<string, number>): Flow<void> {
+    const startUs = this.#listener.nowUs()
+    const takeEvents = (page: readonly StoreKeyValue[]): void => this.#tellUnchanged(page, startUs)
+    while ((yield* this.#store.pages(eventKeys, this.#revision, loadDeadlineMs, takeEvents)) !== 'done') yield* sleep('real', idleMs)
+    this.#touched = undefined
+    for (let back = revisionsMax; back > 0; back >>= 1) {
+      const from = Math.max(1, startRevision - back)
+      const kvs = yield* this.#list(allButEvents, from)
+      const changes = kvs && (yield* this.#changesBetween(from, startRevision))
+      if (kvs === undefined || changes === undefined) continue
+      let lastUs = 0
+      const versions = [...kvs.sort((a, b) => a.modRevision - b.modRevision).map(kv => ({ type: 'put', kv }) as const), ...changes]
+      const records = versions.flatMap(event => {
+        const { key, modRevision } = event.kv
+        const nextUs = this.#startUs.get(key) ?? startUs
+        const isTold = told.get(key) === modRevision
+        lastUs = Math.max(lastUs, isTold ? nextUs : (this.#writtenUs(event.kv, startUs) ?? 0))
+        return isTold ? [] : (toldOf(Math.min(lastUs, nextUs), event) ?? [])
+      })
+      this.#listener.earlier(records)
+      break
+    }
+    this.#startUs.clear()
+    this.awaits = 'nothing'
+  }
+
+  #tellUnchanged(kvs: readonly StoreKeyValue[], startUs: number): void {
+    const untold = kvs.filter(({ key }) => this.#touched?.has(key.slice(objects.key.length)) !== true)
+    const records = untold.flatMap(kv => toldOf(this.#writtenUs(kv, startUs) ?? 0, { type: 'put', kv }) ?? [])
+    for (const { key } of records) this.#known.add(key)
+    this.#listener.unchanged(records)
+  }
+
+  /** Without those of Events. Undefined: they cannot be read, or are too large. */
+  *#changesBetween(from: number, to: number): Flow<StoreEvent[] | undefined> {
+    const wanted = { ...everyKey, startRevision: from + 1, packed: true }
+    const opened = yield* open(this.#store.current, openTimeoutMs, 'watch', wanted, watchWindow)
+    if (!opened.ok) return undefined
+    const changes: StoreEvent[] = []
+    let reached = from
+    for (let bytes = 0; reached < to && bytes < earlierBytesMax; ) {
+      const batch = yield* opened.value.next(loadDeadlineMs)
+      if (batch.kind !== 'items') break
+      for (const event of batch.items.flatMap(({ events }) => events)) {
+        if (event.kv.modRevision > to || event.kv.key.startsWith(eventKeys.key)) continue
+        changes.push(event)
+        bytes += event.kv.value.length
+      }
+      reached = batch.items.at(-1)?.revision ?? reached
+    }
+    opened.value.close()
+    return reached < to ? undefined : changes
   }
 
   /** Until its member fails, or says nothing while others know more. False: it has to load the present again. */
@@ -132,7 +210,7 @@ export class ObjectFeed {
     }
     const source = opened.value
     for (const openedUs = this.#listener.nowUs(); !this.#isTooSlow(openedUs); ) {
-      const expected = Math.max(this.#checked.revision, this.#pastRevision)
+      const expected = this.#checked.revision
       const batch = yield* source.next(idleMs)
       if (batch.kind === 'items') {
         this.#tell(batch.items.flatMap(({ events }) => events))
@@ -149,40 +227,36 @@ export class ObjectFeed {
 
   #isTooSlow(openedUs: number): boolean {
     const sinceUs = Math.max(openedUs, this.behindSinceUs ?? Number.POSITIVE_INFINITY)
-    return (this.#listener.nowUs() - sinceUs) / 1000 > (this.hasReachedPresent ? behindMsMax : replayMsMax)
+    return (this.#listener.nowUs() - sinceUs) / 1000 > behindMsMax
   }
 
-  #replace(kvs: readonly StoreKeyValue[], revision: number): void {
+  #replace(kvs: readonly StoreKeyValue[], revision: number): Told[] {
     const nowUs = this.#listener.nowUs()
     const there = new Set(kvs.map(({ key }) => key.slice(objects.key.length)))
     const gone = [...this.#known].filter(key => !there.has(key))
     const changed = kvs.filter(({ modRevision }) => modRevision > this.#revision)
-    this.#told([
+    this.#revision = revision
+    return this.#told([
       ...gone.map(key => ({ what: 'object', atUs: nowUs, revision, key, object: null }) as const),
       ...changed.map(kv => toldOf(Math.max(this.#lastUs, this.#writtenUs(kv, nowUs) ?? 0), { type: 'put', kv }))
     ])
-    this.#revision = revision
   }
 
   #tell(events: readonly StoreEvent[]): void {
     const nowUs = this.#listener.nowUs()
-    this.#told(
-      events.map(event => {
-        const isPast = event.kv.modRevision <= this.#pastRevision
-        this.#lastUs = isPast ? Math.max(this.#lastUs, this.#writtenUs(event.kv, nowUs) ?? 0) : nowUs
-        return toldOf(this.#lastUs, event)
-      })
-    )
+    this.#told(events.map(event => toldOf(nowUs, event)))
   }
 
-  #told(records: readonly (Told | undefined)[]): void {
+  #told(records: readonly (Told | undefined)[]): Told[] {
     const told = records.filter(record => record !== undefined)
     for (const record of told) {
+      this.#touched?.add(record.key)
       this.#lastUs = Math.max(this.#lastUs, record.atUs) // A later revision must never get an earlier time.
       if (record.what === 'object' && record.object === null) this.#known.delete(record.key)
       else this.#known.add(record.key)
     }
     if (told.length > 0) this.#listener.objects(told)
+    return told
   }
 
   /** The newest time at which somebody set a field of it. */

@@ -32,7 +32,8 @@ const heartbeatMs = 500 // So that a reader can tell a quiet cluster from a stre
 /** A reader that has missed more starts again at the present. */
 const missedLengthMax = 4 << 20
 /** A store without a quorum serves no objects, and that must not keep anybody from healing it. */
-const objectsMsMax = 3_000
+const storeMsMax = 3_000
+const loadMsMax = 30_000
 const writeTimeoutMs = 60_000
 /** All that is known is much at the beginning: until then nobody is behind. */
 const patienceMs = 20_000
@@ -68,6 +69,8 @@ export class Telling {
     while (!this.#witness.hasLooked) yield* sleep('real', waitMs)
     const head = { what: 'trace', version: traceVersion, source: 'cluster', title: wish.title, beganMs: clock.beganMs } as const
     if (!(yield* this.#write(traceLine(head)))) return false
+    const needsPast = !('after' in wish) || wish.sinceUs === undefined
+    if (!(yield* this.#untilLoaded(needsPast))) return false
     if ('before' in wish) {
       const end = this.#batchAt(wish.before)
       return end !== undefined && (yield* this.#begin(history.before(end), end))
@@ -82,11 +85,17 @@ export class Telling {
     return yield* this.#follow(next, endMs, 'forMs' in wish ? Number.POSITIVE_INFINITY : patienceMs)
   }
 
+  /** Waits for the objects while the server is starting. False: the reader is gone. */
+  *#untilLoaded(needsPast: boolean): Flow<boolean> {
+    const limitsMs = { store: storeMsMax, present: loadMsMax, past: needsPast ? loadMsMax : 0, nothing: 0 }
+    for (const beganMs = this.#ctx.nowMs; this.#ctx.nowMs - beganMs < limitsMs[this.#witness.awaits]; yield* sleep('real', waitMs))
+      if ('after' in this.#wish && !(yield* this.#write(markLine(this.#wish.after)))) return false
+    return true
+  }
+
   /** Returns the batch that follows it, or undefined if the reader is gone. */
   *#snapshot(wantedUs: number): Flow<number | undefined> {
     const { history } = this.#witness
-    for (const untilMs = this.#ctx.nowMs + objectsMsMax; !this.#witness.hasObjects && this.#ctx.nowMs < untilMs; )
-      yield* sleep('real', waitMs)
     const { next } = history
     const sinceUs = Math.min(wantedUs, this.#witness.clock.nowUs())
     return (yield* this.#begin(history.snapshot(sinceUs), next, { sinceUs })) ? next : undefined

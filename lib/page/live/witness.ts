@@ -8,7 +8,7 @@ import { tracePort } from '../../io/trace/index.js'
 import type { ServerProtocol, StoreClient } from '../../kubernetes/apiserver/index.js'
 import { ask, type Context, type Flow, ownerOf, type Ref } from '../../runtime/actor/index.js'
 import { streamOf, type TraceRecord, tiedMark } from '../../runtime/trace/index.js'
-import { History, type ObjectText } from '../stream/index.js'
+import { History, type ObjectText, saysWarning } from '../stream/index.js'
 import { type Named, ObjectFeed } from './object-feed.js'
 import { TraceClock } from './trace-clock.js'
 
@@ -39,8 +39,8 @@ export class Witness {
   #tracingUs: number | undefined // They will be up to this one, when the trace port has no more.
   /** Somebody looks again: what watchers asked for meanwhile was not kept. */
   #asksWatches = false
-  /** The history has had the objects of the present. */
-  hasObjects = false
+  /** Which objects the history still lacks. */
+  awaits: ObjectFeed['awaits'] = 'store'
   /** Before, it knows neither the time nor anything else. */
   hasLooked = false
 
@@ -55,7 +55,13 @@ export class Witness {
       },
       nowUs: () => this.clock.nowUs(),
       usAt: clusterMs => this.clock.usAt(clusterMs),
-      objects: records => this.tell(records)
+      run: flow => ctx.run(flow),
+      objects: records => this.tell(records),
+      unchanged: records => {
+        this.history.addUnchanged(records.filter(record => !isWarning(record)))
+        this.tell(records.filter(isWarning))
+      },
+      earlier: records => this.history.addEarlier(records)
     })
   }
 
@@ -118,7 +124,7 @@ export class Witness {
     const records = this.#pending
     this.#pending = []
     this.history.add(this.#ctx.nowMs, records, Math.min(this.#tracedUs, this.#feed.behindSinceUs ?? this.#tracedUs))
-    this.hasObjects ||= this.#feed.hasReachedPresent
+    this.awaits = this.#feed.awaits
     return answer.ok && answer.value.isMore
   }
 
@@ -135,6 +141,8 @@ export class Witness {
     return address.startsWith(this.#self) && ownerOf(address) === this.#self
   }
 }
+
+const isWarning = (record: TraceRecord | ObjectText): boolean => record.what === 'object text' && saysWarning(record.text)
 
 /** Who makes tokens, compares passwords and encrypts; who has keys encrypted; and who reads keys and writes the audit log. */
 const silent = [':secrets', ':named-files', ':local-grpc']

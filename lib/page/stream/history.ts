@@ -3,7 +3,7 @@
 // It comes in batches. Of what is older than the oldest of them the present state is kept: `base`, then all batches, says how everything is and was.
 // Guarantee: what has a state is never left out. Messages may be: a gap says how many were.
 
-import { type MessageRecord, messagesText, type TraceRecord, traceLine } from '../../runtime/trace/index.js'
+import { type MessageRecord, messagesText, type ObjectRecord, type TraceRecord, traceLine } from '../../runtime/trace/index.js'
 import { fairShare } from './fair-share.js'
 
 export interface HistoryLimits {
@@ -57,6 +57,7 @@ export interface Piece {
 export class History {
   readonly #limits: HistoryLimits
   readonly #base = new Map<string, string>()
+  #earlier: readonly string[] = [] // They are forgotten with the first batch.
   #batches: Batch[] = []
   #forgotten: Span | undefined
   #length = 0
@@ -91,6 +92,16 @@ export class History {
     for (const batch of this.#batches.splice(0, count)) this.#settle(batch)
   }
 
+  /** States from before the first batch that no batch has changed. */
+  addUnchanged(records: readonly (ObjectRecord | ObjectText)[]): void {
+    for (const record of records) apply(this.#base, lineOf(record))
+  }
+
+  /** Versions that the batches have replaced, in order. */
+  addEarlier(records: readonly (ObjectRecord | ObjectText)[]): void {
+    if (this.first === 1) this.#earlier = records.map(record => lineOf(record).text)
+  }
+
   /** The moment up to which a reader knows every state, if it has all batches before that one. */
   knownUsBefore(next: number): number {
     return next >= this.#next ? this.#knownUs : (this.#batches[Math.max(0, next - 1 - this.first)]?.knownUs ?? 0)
@@ -103,10 +114,10 @@ export class History {
 
   /** What was so before the oldest batch, as lines. */
   base(): string[] {
-    return (this.#forgotten === undefined ? [] : [gapLine(this.#forgotten)]).concat(eventsLast(this.#base))
+    return (this.#forgotten === undefined ? [] : [gapLine(this.#forgotten)]).concat(this.#earlier, eventsLast(this.#base))
   }
 
-  /** The state at that moment and all later changes, without messages. It stands for the base and all batches. */
+  /** The state at that moment and all later changes, without messages. Of earlier Events it has only the warnings. */
   snapshot(sinceUs: number): string[] {
     const states = new Map(this.#base)
     const later: string[] = []
@@ -116,6 +127,7 @@ export class History {
         else later.push(line.text)
       }
     }
+    for (const [name, text] of states) if (name.startsWith(eventNames) && !saysWarning(text)) states.delete(name)
     return eventsLast(states).concat(later)
   }
 
@@ -165,12 +177,16 @@ export class History {
   }
 
   #settle(batch: Batch): void {
+    this.#earlier = []
     for (const line of batch.lines) apply(this.#base, line)
     this.#forgotten = joined(this.#forgotten, batch)
   }
 }
 
-function apply(states: Map<string, string>, { name, text, isOver }: Line): void {
+/** Whether that line of an Event is a warning, which may explain a present problem. */
+export const saysWarning = (text: string): boolean => text.includes('"type":"Warning"')
+
+function apply(states: Map<string, string>, { name, text, isOver }: Omit<Line, 'atUs'>): void {
   states.delete(name) // So that they stand in the order of their times.
   if (!isOver) states.set(name, text)
 }
