@@ -72,7 +72,7 @@ export class Aftermath {
   accountOf(action: ActionRecord, endUs: number | undefined, write: Write, knownUs = this.chronicle.untilUs): FaultAccount {
     const { atUs: fromUs, isHarm } = action
     const untilUs = Math.max(fromUs, knownUs)
-    const { mayElect, hitsPods } = reachOf(action, this.chronicle.actorsAt(fromUs - 1))
+    const { mayElect, hitsPods } = reachOf(action, this.chronicle.actorsAt(fromUs - 1), write)
     // In a busy cluster, workloads lack pods all the time.
     const isReaction = (one: Happening): boolean =>
       elections.has(one.what) || (one.what === 'node' && !one.isReady && !one.isNew) || (hitsPods && podLosses.has(one.what))
@@ -121,14 +121,17 @@ export const isSettled = ({ wellUs, untilUs, write }: FaultAccount): boolean =>
 /** `actors`: as they were before the fault. */
 function reachOf(
   { targets, deed }: ActionRecord,
-  actors: readonly ActorRecord[]
+  actors: readonly ActorRecord[],
+  write: Write
 ): { readonly mayElect: boolean; readonly hitsPods: boolean } {
   // A fault of a disk names a machine, and hits only its store.
   const exposed = deed.endsWith('-disk') ? actors.filter(isStore) : actors
   const hit = exposed.filter(({ address, thread }) => targets.some(target => target === thread || covers(target, address)))
   const hitStores = hit.filter(isStore).length
+  // A link to a node names a machine of the control plane too, but neither writes nor elections cross it.
+  const isNodeLink = !write.isConcerned && !targets.some(target => target.includes('/'))
   return {
-    mayElect: hit.some(saysItLeads) || (hitStores > 0 && 2 * hitStores >= actors.filter(isStore).length),
+    mayElect: !isNodeLink && (hit.some(saysItLeads) || (hitStores > 0 && 2 * hitStores >= actors.filter(isStore).length)),
     hitsPods: hit.some(({ actor }) => podActors.has(actor)) || targets.some(target => target.startsWith('pod/'))
   }
 }

@@ -87,10 +87,11 @@ t.test('all is not well before a write through the API succeeds, whatever the st
 
 t.test('lines that cannot apply to a fault are left out', async t => {
   const linesOf = (target: string, isConcerned: boolean): string[] =>
-    milestoneLines(accountOf([web(faultUs + 20 * ms, 0)], null, { ...kill, targets: [target] }, { ...written, isConcerned }))
+    milestoneLines(accountOf([web(faultUs + 20 * ms, 0)], null, { ...kill, targets: target.split(' ') }, { ...written, isConcerned }))
   t.strictSame(linesOf('a/apiserver', true), ['first write after 9 ms'])
   t.strictSame(linesOf('c/store', true), ['first write after 9 ms'])
   t.strictSame(linesOf('worker-1/kube-proxy', false), [])
+  t.strictSame(linesOf('worker-1 a', false), [])
   t.strictSame(linesOf('pod/default/web-0', false), ['noticed after 20 ms'])
 })
 
