@@ -1,9 +1,12 @@
 // LogFile: lines of JSON, appended. Written in one piece a turn of the event loop; a full disk loses lines, never the process.
+//
+// A file that has reached `fileBytesMax` is renamed from `NAME.log` to `NAME.log.1`, and replaces the one before it.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 
 const waitingLinesMax = 10_000
+const fileBytesMax = 4 << 20
 
 export class LogFile {
   readonly #file: string | undefined
@@ -35,14 +38,26 @@ export class LogFile {
     if (this.#file === undefined) return
     if (this.#dropped > 0) lines.push(`${JSON.stringify({ event: 'log lines dropped', count: this.#dropped })}\n`)
     try {
-      if (this.#descriptor < 0) {
-        fs.mkdirSync(path.dirname(this.#file), { recursive: true, mode: 0o700 })
-        this.#descriptor = fs.openSync(this.#file, 'a', 0o600)
-      }
+      this.#open(this.#file)
+      if (fs.fstatSync(this.#descriptor).size >= fileBytesMax) this.#rotate(this.#file)
       fs.writeSync(this.#descriptor, lines.join(''))
       this.#dropped = 0
     } catch {
       this.#dropped += lines.length
     }
+  }
+
+  #open(file: string): void {
+    if (this.#descriptor >= 0) return
+    fs.mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 })
+    this.#descriptor = fs.openSync(file, 'a', 0o600)
+  }
+
+  #rotate(file: string): void {
+    const full = this.#descriptor
+    this.#descriptor = -1
+    fs.closeSync(full)
+    if (fs.existsSync(file)) fs.renameSync(file, `${file}.1`) // A user may have deleted it.
+    this.#open(file)
   }
 }
