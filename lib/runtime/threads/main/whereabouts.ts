@@ -11,11 +11,18 @@ export interface Part {
   readonly parent: string
 }
 
+/**
+ * How many ended actors of one kind keep their count of starts. Every container has a new address, so their counts would pile up. It is
+ * more than a cluster has nodes, so no component loses its count.
+ */
+const endedPerKindMax = 8192
+
 export class Whereabouts {
   readonly #threads = new Map<number, ThreadHandle>()
   readonly #byName = new Map<string, ThreadHandle>()
   readonly #places = new Map<string, ThreadHandle>() // By the actor's address.
   readonly #starts = new Map<string, number>() // By the actor's address: how often it was started.
+  readonly #ended = new Map<string, Set<string>>() // Addresses by the kind of actor, oldest first.
   readonly #silent = new Set<string>() // Actors without power: they keep their place until it is back (outages.ts).
   #parts: readonly Part[] | undefined
 
@@ -104,15 +111,27 @@ export class Whereabouts {
     this.#parts = undefined
     handle.actors.set(address, { actor, parent })
     this.#places.set(address, handle)
+    this.#ended.get(actor)?.delete(address)
     this.#starts.set(address, (this.#starts.get(address) ?? 0) + 1)
   }
 
   /** False: it runs elsewhere by now. */
   forget(handle: ThreadHandle, address: string): boolean {
     this.#parts = undefined
+    const placed = handle.actors.get(address)
     handle.actors.delete(address)
     if (this.#places.get(address) !== handle) return false
     this.#silent.delete(address)
+    if (placed !== undefined) this.#noteEnd(placed.actor, address)
     return this.#places.delete(address)
+  }
+
+  #noteEnd(actor: string, address: string): void {
+    const ended = this.#ended.get(actor) ?? new Set()
+    this.#ended.set(actor, ended.add(address))
+    if (ended.size <= endedPerKindMax) return
+    const oldest = ended.values().next().value as string
+    ended.delete(oldest)
+    this.#starts.delete(oldest)
   }
 }

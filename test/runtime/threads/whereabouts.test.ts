@@ -1,0 +1,23 @@
+// The main thread does not remember every container that ever ran.
+
+import t from 'tap'
+import type { ThreadHandle } from '../../../lib/runtime/threads/main/thread-handle.js'
+import { Whereabouts } from '../../../lib/runtime/threads/main/whereabouts.js'
+
+t.test('actors that ended long ago are forgotten', async t => {
+  const where = new Whereabouts()
+  const thread = { actors: new Map() } as ThreadHandle
+  const run = (address: string, actor: string): void => {
+    where.place(thread, address, actor, 'root')
+    where.forget(thread, address)
+  }
+  run('node/kubelet', 'kubelet')
+  run('node/kubelet', 'kubelet')
+  run('node/running', 'container')
+  where.place(thread, 'node/running', 'container', 'root')
+  for (let n = 0; n < 10_000; n++) run(`node/${n}`, 'container')
+  t.notOk(where.hasStarted('node/0'))
+  t.ok(where.hasStarted('node/9999'))
+  t.equal(where.restartsOf('node/kubelet'), 1, 'containers do not displace a component that is down')
+  t.equal(where.restartsOf('node/running'), 1, 'an actor that runs again keeps its count')
+})
