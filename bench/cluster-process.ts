@@ -16,7 +16,7 @@ const warmUpMs = 3_000
 const portFirst = 21_000
 const portSpan = 8_000
 const stopTimeoutMs = 10_000
-const controlTimeoutMs = 15_000
+const controlTimeoutMs = 60_000
 
 export class ClusterProcess {
   readonly kubeconfig: string
@@ -39,8 +39,12 @@ export class ClusterProcess {
   }
 
   /** By the `kabuki` command of any checkout, on the Node that runs the bench. */
-  static async startBy(command: string, options: readonly string[], env = process.env): Promise<ClusterProcess> {
-    const dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
+  static async startBy(
+    command: string,
+    options: readonly string[],
+    env = process.env,
+    dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
+  ): Promise<ClusterProcess> {
     const port = String(portFirst + Math.floor(Math.random() * portSpan))
     const startedMs = performance.now()
     const args = ['up', '--output', 'json', '--data-dir', dataDir, '--port', port, ...options]
@@ -71,6 +75,10 @@ export class ClusterProcess {
     await this.#control('chaos', { action: 'resume', targets: [target] })
   }
 
+  async advance(advanceMs: number, stepMs: number): Promise<void> {
+    await this.#control('clock', { advanceMs, stepMs })
+  }
+
   /** Of all its threads, since its start. NaN where the system does not tell. */
   cpuMs(): number {
     return processorMs(this.pid)
@@ -81,12 +89,18 @@ export class ClusterProcess {
   }
 
   async stop(): Promise<void> {
+    await this.end('SIGTERM')
+    fs.rmSync(this.dataDir, { recursive: true, force: true })
+  }
+
+  /** Ends the process, and keeps its data. */
+  async end(signal: NodeJS.Signals): Promise<void> {
+    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return
     const ended = new Promise<void>(resolve => this.#child.once('exit', () => resolve()))
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), stopTimeoutMs)
-    this.#child.kill('SIGTERM')
+    this.#child.kill(signal)
     await ended
     clearTimeout(timer)
-    fs.rmSync(this.dataDir, { recursive: true, force: true })
   }
 
   #control(method: string, params: unknown): Promise<unknown> {

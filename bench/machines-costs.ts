@@ -5,13 +5,12 @@
 
 import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
-import * as os from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ensurePki } from '../lib/cluster/index.js'
 import { ClusterProcess, ownCommand } from './cluster-process.js'
 import { bytesOf, revisionOf, writtenBetween } from './etcd-history.js'
-import type { Heaps } from './heap-probe.js'
+import { heapsOf, probing } from './heaps.js'
 import { answered, credentialsOf, HttpLoad } from './http-load.js'
 import { ImitatedNode } from './imitated-node.js'
 import { deployed } from './nodes.js'
@@ -34,8 +33,6 @@ const lists = 300
 /** A kubelet renews its Lease so often. */
 const renewMs = 10_000
 const podsOfNoNode = '/api/v1/pods?resourceVersion=0&fieldSelector=spec.nodeName%3Dnone'
-const heapsFile = path.join(os.tmpdir(), `kabuki-bench-heaps-${process.pid}`)
-const probing = { NODE_OPTIONS: `--import=${new URL('heap-probe.js', import.meta.url)}`, KABUKI_BENCH_HEAPS: heapsFile }
 const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices'
 
 interface Members {
@@ -65,14 +62,6 @@ const heap = (name: string, member: ClusterProcess, of = 'apiserver'): Meter => 
   unit: 'kB',
   read: async () => Number((await heapsOf(member))[of]) / 1e3
 })
-
-async function heapsOf(member: ClusterProcess): Promise<Heaps> {
-  member.signal('SIGUSR2')
-  await until('the heaps are measured', () => fs.existsSync(heapsFile))
-  const heaps = JSON.parse(fs.readFileSync(heapsFile, 'utf8'))
-  fs.rmSync(heapsFile)
-  return heaps
-}
 
 async function until(what: string, holds: () => boolean): Promise<void> {
   for (const untilMs = performance.now() + timeoutMs; !holds(); await sleep(pollMs))

@@ -1,0 +1,120 @@
+// full-store: how much a default cluster holds, and the memory and disk that it takes to fill, read, update, restart and empty it.
+
+import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ClusterProcess, ownCommand } from './cluster-process.js'
+import { bytesBelow } from './folder-size.js'
+import { type Answer, answered, credentialsOf, HttpLoad } from './http-load.js'
+import { peakBytes, residentBytes } from './processor.js'
+import type { Figure, Scenario } from './scenario.js'
+
+/** The least memory with which a default cluster gets the whole quota (lib/cluster/heaps.ts). */
+const promisedBytes = 11 * 2 ** 30
+const secretBytes = 200_000
+const inFlight = 4
+/** Their history is twice what the store keeps. */
+const updates = 2_000
+/** As kubectl. */
+const pageItems = 500
+const retryMs = 1_000
+const attemptsMax = 60
+const secrets = '/api/v1/namespaces/default/secrets'
+
+/** `names` lists the Secrets that the cluster has acknowledged. */
+type Step = (load: HttpLoad, names: string[]) => Promise<void>
+
+export const fullStore: Scenario = {
+  name: 'full-store',
+  what: 'a default cluster is filled with Secrets of 200 kB until it rejects one; then it is read, updated, killed, restarted and emptied',
+  marks: [
+    { figure: 'stored', at: 'least', value: 2000 },
+    { figure: 'update: peak memory', at: 'most', value: Math.floor(promisedBytes / 1e6) },
+    { figure: 'delete: peak memory', at: 'most', value: Math.floor(promisedBytes / 1e6) }
+  ],
+  async run() {
+    let cluster = await ClusterProcess.start()
+    const [names, figures]: [string[], Figure[]] = [[], []]
+    try {
+      for (const step of [fill, list, update]) figures.push(...(await measured(cluster, step, names)))
+      await cluster.end('SIGKILL')
+      cluster = await ClusterProcess.startBy(ownCommand, [], process.env, cluster.dataDir)
+      figures.push(...figuresOf('restart', cluster, cluster.readyMs, cluster.cpuMs()))
+      figures.push(...(await measured(cluster, list, names, 'list again')), ...(await measured(cluster, empty, names, 'delete')))
+      const stored = names.length * JSON.stringify(secret('any')).length
+      return [{ name: 'Secrets', unit: 'count', value: names.length }, { name: 'stored', unit: 'MB', value: stored / 1e6 }, ...figures]
+    } finally {
+      await cluster.stop()
+    }
+  }
+}
+
+async function measured(cluster: ClusterProcess, step: Step, names: string[], title = step.name): Promise<Figure[]> {
+  const load = new HttpLoad(credentialsOf(cluster.kubeconfig), 1)
+  const [startMs, cpuMs] = [performance.now(), cluster.cpuMs()]
+  await step(load, names).finally(() => load.close())
+  const figures = figuresOf(title, cluster, performance.now() - startMs, cluster.cpuMs() - cpuMs)
+  const restarted = (await cluster.status()).actors.filter(({ restarts }) => restarts > 0).map(({ address }) => address)
+  if (restarted.length > 0) throw new Error(`these restarted during the step "${title}": ${restarted.join(', ')}`)
+  console.error(figures.map(({ name, value, unit }) => `${name} ${Math.round(value)} ${unit}`).join(', '))
+  return figures
+}
+
+const figuresOf = (title: string, { pid, dataDir }: ClusterProcess, realMs: number, cpuMs: number): Figure[] => [
+  { name: `${title}: real time`, unit: 's', value: realMs / 1000 },
+  { name: `${title}: processor time`, unit: 's', value: cpuMs / 1000 },
+  { name: `${title}: memory`, unit: 'MB', value: residentBytes(pid) / 1e6 },
+  { name: `${title}: peak memory`, unit: 'MB', value: peakBytes(pid) / 1e6 },
+  { name: `${title}: data directory`, unit: 'MB', value: bytesBelow(dataDir) / 1e6 }
+]
+
+/** Its data is random, so that the store cannot pack it. */
+const secret = (name: string) => ({ metadata: { name }, data: { blob: randomBytes(secretBytes).toString('base64') } })
+
+async function fill(load: HttpLoad, names: string[]): Promise<void> {
+  const write = async (writer: number): Promise<void> => {
+    for (let count = 0; ; count++) {
+      const name = `secret-${writer}-${count}`
+      const response = await retried(() => load.request('POST', secrets, secret(name)))
+      if (response.status === 500 && response.body.includes('database space exceeded')) return
+      if (response.status !== 409) answered(response) // An attempt that timed out may have created it.
+      names.push(name)
+    }
+  }
+  await Promise.all(Array.from({ length: inFlight }, (_, writer) => write(writer)))
+}
+
+async function list(load: HttpLoad, names: string[]): Promise<void> {
+  const missing = new Set(names)
+  for (let next: string | undefined = ''; next !== undefined; ) {
+    const page: string = `${secrets}?limit=${pageItems}&continue=${encodeURIComponent(next)}`
+    const { items, metadata } = JSON.parse(answered(await retried(() => load.request('GET', page))).body.toString())
+    for (const item of items) if (Buffer.byteLength(item.data.blob, 'base64') === secretBytes) missing.delete(item.metadata.name)
+    next = metadata.continue
+  }
+  if (missing.size > 0) throw new Error(`${missing.size} acknowledged Secrets are missing`)
+}
+
+/** It skips most Secrets, so that what stays in memory lies between what is freed. */
+async function update(load: HttpLoad, names: string[]): Promise<void> {
+  const put = (name: string) => retried(() => load.request('PUT', `${secrets}/${name}`, secret(name))).then(answered)
+  await load.pump(inFlight, Number.POSITIVE_INFINITY, n => put(names[Math.floor((n * names.length) / updates)] as string), updates)
+}
+
+async function empty(load: HttpLoad, names: string[]): Promise<void> {
+  const remove = async (n: number): Promise<Answer> => {
+    const response = await retried(() => load.request('DELETE', `${secrets}/${names[n]}`))
+    return response.status === 404 ? response : answered(response)
+  }
+  await load.pump(inFlight, Number.POSITIVE_INFINITY, remove, names.length)
+  answered(await load.request('POST', secrets, secret('fits-again')))
+}
+
+/** On a busy machine a request may time out. */
+async function retried(request: () => Promise<Answer>): Promise<Answer> {
+  for (let attempt = 1; ; attempt++) {
+    const response = await request()
+    if (![429, 503, 504].includes(response.status) || attempt === attemptsMax) return response
+    console.error(`a request is retried after ${response.status}`)
+    await sleep(retryMs)
+  }
+}
