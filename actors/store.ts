@@ -10,12 +10,12 @@ import {
   authHandlers,
   type Beside,
   begin,
+  Compactor,
   checkCorruption,
   checkpointEveryMsDefault,
   corruptionCheckEveryMsDefault,
   detailsOf,
   endRests,
-  enterUnasked,
   guarded,
   hashHandlers,
   isMute,
@@ -102,8 +102,7 @@ interface StoreState {
   replica: Replica | undefined // Undefined while it recovers.
   isLost: boolean // Its log was damaged: it knows nothing of its past.
   readonly unmonitored: Set<string> // Peers whose death was told: watched again when they speak.
-  revisionToCompact: number
-  compactionAsked: number // By excess of history.
+  readonly compactor: Compactor
   isLeaving: boolean
   hintMs: number // When the timer `hint` fires; Infinity: it is not set.
   readonly placing: Placing
@@ -126,14 +125,6 @@ const raftTicks = {
 }
 /** A dead leader is replaced sooner than ticks would have it; by chance, so that two followers seldom ask at once. */
 const hintJitterMsMax = 40
-const compactEveryMsDefault = 5 * 60_000
-/** Under load history does not wait for the clock: over this many revisions the leader forgets all but the newest. */
-const historyRevisionsMax = 60_000
-const historyRevisionsKept = 20_000
-/** And over so much of values, all but a quarter of it: a few hundred of the largest would fill the thread. */
-const historyBytesMaxDefault = 256 << 20
-/** With a small quota the history may take an eighth as much, but at least this. */
-const historyBytesMin = 16 << 20
 const heardMax = 100
 const firstElectionMs = 300
 const firstElectionRetryMs = 5
@@ -149,8 +140,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer
       replica: undefined,
       isLost: false,
       unmonitored: new Set(),
-      revisionToCompact: 0,
-      compactionAsked: 0,
+      compactor: new Compactor(args),
       isLeaving: false,
       hintMs: Number.POSITIVE_INFINITY,
       placing: { placed: undefined, placedMs: 0 },
@@ -217,7 +207,10 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer
       if (replica !== undefined && replica.raft.leader === null) raftNow(ctx, replica).campaign()
     },
     news: (ctx, { replica }) => void (replica !== undefined && sendNews(ctx, replica)),
-    compact: compactOld,
+    compact(ctx, { replica, compactor }) {
+      ctx.timer('compact', 'real', compactor.everyMs)
+      if (replica !== undefined) compactor.compactOld(replica)
+    },
     corruption(ctx, { args, replica }) {
       ctx.timer('corruption', 'real', args.corruptionCheckEveryMs ?? corruptionCheckEveryMsDefault)
       if (replica !== undefined) ctx.run(checkCorruption(ctx, replica))
@@ -250,7 +243,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer
   settled(ctx, state) {
     const { replica, snapshots } = state
     if (replica === undefined) return
-    compactExcess(replica, state)
+    state.compactor.compactExcess(replica, ctx.clusterMs)
     if (process(ctx, replica)) ctx.timer('again', 'real', 0)
     showIndexes(ctx, replica)
     if (isRoomDue(replica)) ctx.run(makeRoom(ctx, replica))
@@ -355,7 +348,7 @@ function* recoverFlow(ctx: StoreContext, state: StoreState): Flow<void> {
   if (args.supervisor !== undefined) yield* releaseNewborn(ctx, replica, args.supervisor)
   state.replica = replica
   watchPeers(ctx, replica)
-  ctx.timer('compact', 'real', args.compactEveryMs ?? compactEveryMsDefault)
+  ctx.timer('compact', 'real', state.compactor.everyMs)
   ctx.timer('progress', 'real', args.watchProgressEveryMs ?? progressEveryMsDefault)
   ctx.timer('corruption', 'real', args.corruptionCheckEveryMs ?? corruptionCheckEveryMsDefault)
   ctx.log('recovered', { term: replica.raft.term, index: replica.applied.index, revision: replica.mvcc.revision })
@@ -374,27 +367,4 @@ function* firstElection(ctx: StoreContext, replica: Replica, members: readonly s
     if (members.length <= 3) break // With this one they are a majority.
   }
   if (replica.raft.leader === null && ctx.nowMs < untilMs) raftNow(ctx, replica).campaign() // With pre-vote: a leader we have not heard of stays.
-}
-
-function compactOld(ctx: StoreContext, state: StoreState): void {
-  const { replica, args } = state
-  ctx.timer('compact', 'real', args.compactEveryMs ?? compactEveryMsDefault)
-  if (replica === undefined) return
-  const { mvcc, raft } = replica
-  if (raft.isLeader && state.revisionToCompact > mvcc.compactRevision)
-    enterUnasked(replica, { type: 'compact', revision: state.revisionToCompact })
-  state.revisionToCompact = mvcc.revision
-}
-
-function compactExcess(replica: Replica, state: StoreState): void {
-  const { mvcc, raft } = replica
-  const known = Math.max(mvcc.compactRevision, state.compactionAsked)
-  if (!raft.isLeader) return
-  let revision = mvcc.revision - known > historyRevisionsMax ? mvcc.revision - historyRevisionsKept : 0
-  const bytesMax = state.args.historyBytesMax ?? Math.min(historyBytesMaxDefault, Math.max(historyBytesMin, replica.quota.bytesMax / 8))
-  if (mvcc.keyspace.logBytes > bytesMax && known === mvcc.compactRevision)
-    revision = Math.max(revision, Math.min(mvcc.revision, mvcc.keyspace.revisionWithin(bytesMax / 4)))
-  if (revision <= known) return
-  state.compactionAsked = revision
-  enterUnasked(replica, { type: 'compact', revision })
 }

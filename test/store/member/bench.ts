@@ -105,12 +105,14 @@ export class Bench {
   /** All effects so far but those of the disk port, in their order. */
   readonly effects: Effect[] = []
   nowMs = 0
+  /** How far the cluster's clock is ahead of real time. */
+  advancedMs = 0
   #waiting: Envelope[] = [] // For a slow disk.
   #idLast = 0
 
   constructor(members: readonly string[], disk = new BenchDisk(), args: Partial<StoreArgs> = {}, life = 1) {
     this.disk = disk
-    this.cell = new Cell(self, store, life, { nowMs: () => this.nowMs, clusterMs: () => this.nowMs }, seededRandom(life))
+    this.cell = new Cell(self, store, life, { nowMs: () => this.nowMs, clusterMs: () => this.nowMs + this.advancedMs }, seededRandom(life))
     this.cell.start({ clusterId: 'c', members, ...args })
     this.#perform()
   }

@@ -1,0 +1,32 @@
+// History does not pile up when the cluster's clock runs ahead of real time.
+
+import t from 'tap'
+import type { StoreStatus } from '../../../lib/store/member/index.js'
+import { Bench, self } from './bench.js'
+
+const hourMs = 3_600_000
+const value = 'x'.repeat(500_000)
+
+const cases = [
+  { title: 'a large history keeps its newest 4 MiB', writes: 17, stepMs: hourMs, args: {}, kept: 8 },
+  { title: 'a small history stays', writes: 4, stepMs: hourMs, args: {}, kept: 4 },
+  { title: 'a recent history stays', writes: 17, stepMs: 18_000, args: {}, kept: 17 },
+  { title: 'an interval that was asked for counts real time', writes: 17, stepMs: hourMs, args: { compactEveryMs: hourMs }, kept: 17 }
+]
+
+for (const { title, writes, stepMs, args, kept } of cases)
+  t.test(title, async t => {
+    const bench = new Bench([self], undefined, args)
+    bench.tick(20)
+    bench.settle()
+    for (let count = 0; count < writes; count++) {
+      bench.write('a', value)
+      bench.settle()
+      bench.advancedMs += stepMs
+      bench.tick(20)
+      bench.put('status', undefined) // An idle member sleeps.
+      bench.settle()
+    }
+    const { revision, compactRevision } = bench.answer(bench.put('status', undefined)) as StoreStatus
+    t.equal(Math.min(writes, revision - compactRevision + 1), kept)
+  })
