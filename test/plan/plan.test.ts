@@ -112,3 +112,19 @@ t.test('what is told while a cluster starts', async t => {
   t.match(many.readiness.missing, /not yet: worker-260\/kubelet is ready, and 740 more nodes$/)
   t.equal(many.ready(251, 1000).at(-1), '1000 of 1000 nodes are ready')
 })
+
+t.test('a start makes progress while a large store is loaded', async t => {
+  let loadedBytes = 0
+  const readiness = new Readiness(
+    planned({ stores: 1 }),
+    () => ({ loadedBytes }),
+    () => ['control-0/store']
+  )
+  for (const address of ['control-0/store', 'control-0/apiserver']) {
+    const progress = [0, 1, 2, 2, 1, 2, 3].map(bytes => {
+      loadedBytes = bytes
+      return readiness.changed(address)
+    })
+    t.strictSame(progress, [false, true, true, false, false, false, true], address)
+  }
+})

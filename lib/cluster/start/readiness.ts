@@ -21,6 +21,7 @@ export class Readiness {
   readonly #kubelets: readonly string[]
   readonly #late: Set<string> // Of the kubelets.
   readonly #told = new Set<string>()
+  readonly #loadedBytes = new Map<string, number>()
 
   /** `stores`: those of now; the plan has the founders only. */
   constructor({ machines }: Pick<ClusterPlan, 'machines'>, factsOf: FactsOf, stores: () => readonly string[]) {
@@ -40,9 +41,9 @@ export class Readiness {
     return news
   }
 
-  /** That actor shows something new. Answers whether it is a node that is ready now. */
+  /** That actor shows something new. Returns whether that is progress: it has loaded more of the store, or it is a node that is ready now. */
   changed(address: string): boolean {
-    if (!address.endsWith('/kubelet')) return false
+    if (!address.endsWith('/kubelet')) return this.#hasLoadedMore(address)
     if (this.#isReady(address)) return this.#late.delete(address)
     if (this.#kubelets.includes(address)) this.#late.add(address)
     return false
@@ -58,6 +59,14 @@ export class Readiness {
     const needs = this.#needs().flatMap(({ name, isMet }) => (isMet ? [] : [`not yet: ${name}`]))
     const more = late.length > namedMax ? [`and ${late.length - namedMax} more nodes`] : []
     return [...needs, ...late.slice(0, namedMax).map(address => `not yet: ${address} is ready`), ...more].join(', ')
+  }
+
+  /** A full store may take minutes to load. An actor that keeps starting over makes no progress. */
+  #hasLoadedMore(address: string): boolean {
+    const bytes = Number(this.#factsOf(address)?.loadedBytes ?? 0)
+    if (bytes <= (this.#loadedBytes.get(address) ?? 0)) return false
+    this.#loadedBytes.set(address, bytes)
+    return true
   }
 
   #nodes(): readonly string[] {

@@ -97,6 +97,7 @@ export class ApiServer {
       run: flow => ctx.run(flow),
       answer: (later, outcome) => ctx.answer(later, outcome),
       log: (event, fields) => ctx.log(event, fields),
+      loading: loadedBytes => ctx.show({ ready: false, loadedBytes }),
       changed(changes) {
         for (const [cacher, events] of changes) server.broadcast.publish(cacher, events, server.#outlet)
         cache.tellFollowers(changes.keys())

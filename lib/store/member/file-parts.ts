@@ -60,8 +60,12 @@ export function* writeInParts(ctx: MemberContext, name: string, pieces: Iterable
   return yield* file.commit()
 }
 
-/** A snapshot of this member's own disk. */
-export function* readInParts(ctx: MemberContext, name: string): Flow<Outcome<SnapshotContent | SnapshotFault>> {
+/** A snapshot of this member's own disk. `onPart` gets the bytes read so far, after each part but the last. */
+export function* readInParts(
+  ctx: MemberContext,
+  name: string,
+  onPart?: (bytes: number) => void
+): Flow<Outcome<SnapshotContent | SnapshotFault>> {
   const reader = new SnapshotReader()
   for (let offset = 0; ; ) {
     const read = yield* ask(ctx.port(disk), fileTimeoutMs, 'readPart', { name, offset, length: partBytesMax })
@@ -72,6 +76,7 @@ export function* readInParts(ctx: MemberContext, name: string): Flow<Outcome<Sna
     if (fault !== undefined) return { ok: true, value: fault }
     offset += bytes.length
     if (offset >= fileBytes || bytes.length === 0) return { ok: true, value: reader.finish() }
+    onPart?.(offset)
   }
 }
 

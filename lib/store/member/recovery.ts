@@ -77,7 +77,9 @@ function* fromLog(
   let mvcc = new Mvcc()
   let snapshotMeta: SnapshotMeta | null = null
   if (log.snapshot !== undefined) {
-    const read = yield* readInParts(ctx, log.snapshot.fileName)
+    const read = yield* readInParts(ctx, log.snapshot.fileName, loadedBytes =>
+      ctx.show({ role: 'recovering', term: 0, leader: '', loadedBytes })
+    )
     if (!read.ok) return `the snapshot cannot be read: ${read.error.detail}`
     const content = read.value
     const misfit = isSnapshotFault(content) ? content : misfitOfSnapshot(content.header, args.clusterId, log.snapshot)

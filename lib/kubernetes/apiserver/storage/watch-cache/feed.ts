@@ -40,6 +40,8 @@ export interface FeedEvents {
   log(event: string, fields?: Readonly<Record<string, unknown>>): void
   /** Once for all that one turn brought, in order. */
   changed(changes: ReadonlyMap<Cacher, readonly CacheEvent[]>): void
+  /** The first load has read that much, and goes on. A load of one page does not call this. */
+  loading?(bytes: number): void
   /** The cache was filled. `again`: what it had seen is not told of what it missed, so watches end. */
   loaded(again: boolean): void
 }
@@ -156,8 +158,13 @@ export class Feed {
   /** Each page gets the form in which it is kept before the next is read, so the objects are not in memory twice. */
   *#read(revision: number): Flow<readonly Kept[] | 'compacted' | 'failed'> {
     const state: Kept[] = []
+    let bytes = 0
     const end = yield* this.#store.pages(objects, revision, loadTimeoutMs, page => {
-      for (const kv of page) state.push(this.#cache.kept(kv))
+      if (bytes > 0 && this.#cache.revision === 0) this.#events.loading?.(bytes)
+      for (const kv of page) {
+        state.push(this.#cache.kept(kv))
+        bytes += kv.value.length
+      }
     })
     return end === 'done' ? state : end
   }
