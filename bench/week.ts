@@ -17,8 +17,6 @@ const coarseStepMs = 60_000
 /** As `kabuki clock advance 1h`. */
 const fineStepMs = 1_000
 const stepsPerCall = 30
-/** The probe collects garbage, which lowers the resident memory for a while. So it runs seldom. */
-const probeHours = 6
 const quarters = 4
 
 /** Megabytes, by what takes them. */
@@ -43,7 +41,8 @@ export const week: Scenario = {
       for (let hour = 1; hour <= hours; hour++) {
         await client.apply(web(hour))
         costs.push(await passHour(cluster, coarseStepMs))
-        samples.push(await sample(cluster, hour % probeHours === 0))
+        // The probe collects garbage, which lowers the resident memory for a while. So it runs only at the end of a quarter.
+        samples.push(await sample(cluster, hour % (hours / quarters) === 0))
         console.error(JSON.stringify({ hour, ...costs.at(-1), ...samples.at(-1) }))
       }
       const done = await workDone(cluster, client)
