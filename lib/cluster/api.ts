@@ -2,6 +2,7 @@
 
 import type { ServerProtocol } from '../kubernetes/apiserver/index.js'
 import type { Ref } from '../runtime/actor/index.js'
+import { escapeForYaml } from '../runtime/std/index.js'
 import type { Cluster } from './cluster.js'
 
 export interface ApiAnswer<T> {
@@ -26,7 +27,7 @@ export async function askApi<T>({ plan, runtime }: Cluster, method: Method, path
     method: method === 'APPLY' ? 'PATCH' : method,
     path,
     contentType,
-    ...(sent && { body: new TextEncoder().encode(JSON.stringify(sent)) })
+    ...(sent && { body: new TextEncoder().encode(escapeForYaml(JSON.stringify(sent))) })
   }
   for (const { actor, address } of plan.machines.flatMap(({ children }) => children)) {
     if (actor !== 'apiserver' || runtime.threadOf(address) === undefined) continue

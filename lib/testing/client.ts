@@ -8,6 +8,7 @@ import * as https from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { readKubeconfig } from '../cluster/index.js'
 import { objectsIn, readDocuments } from '../kubernetes/yaml/index.js'
+import { escapeForYaml } from '../runtime/std/index.js'
 import { Sightings } from './sightings.js'
 
 /** Any object of the API: what it holds beside these depends on its kind. */
@@ -246,7 +247,7 @@ export class Client {
   }
 
   #send(method: string, path: string, body: unknown, contentType: string, signal?: AbortSignal): Promise<IncomingMessage> {
-    const payload = body === undefined ? undefined : Buffer.from(JSON.stringify(body, bigintAsNumber))
+    const payload = body === undefined ? undefined : Buffer.from(escapeForYaml(JSON.stringify(body, bigintAsNumber)))
     const headers = payload === undefined ? {} : { 'content-type': contentType, 'content-length': payload.length }
     const { hostname, port } = this.#server
     return new Promise((resolve, reject) => {

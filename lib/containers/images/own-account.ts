@@ -1,6 +1,7 @@
 // OwnAccount: requests of a program to the API as the account of its pod, by what it finds in /var/run/secrets/kubernetes.io/serviceaccount.
 
 import type { Flow } from '../../runtime/actor/index.js'
+import { escapeForYaml } from '../../runtime/std/index.js'
 import type { Process, ProgramRequest } from './program.js'
 
 const tokenFile = '/var/run/secrets/kubernetes.io/serviceaccount/token'
@@ -24,7 +25,7 @@ export function* askApi(
   body?: object,
   headers: Readonly<Record<string, string>> = {}
 ): Flow<Answered | undefined> {
-  const sent = body === undefined ? {} : { body: encoder.encode(JSON.stringify(body)) }
+  const sent = body === undefined ? {} : { body: encoder.encode(escapeForYaml(JSON.stringify(body))) }
   const answer = yield* process.fetch({ ...(yield* toApi(process, headers)), method, path, timeoutMs, bodyBytesMax, ...sent })
   return answer && { status: answer.status, body: JSON.parse(decoder.decode(answer.body)) }
 }

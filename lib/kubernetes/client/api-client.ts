@@ -5,6 +5,7 @@
 // Answers 429 and 5xx that say when to retry are honoured, as client-go does.
 
 import { ask, type Context, type Failure, type Flow, type Outcome, open, type Source } from '../../runtime/actor/index.js'
+import { escapeForYaml } from '../../runtime/std/index.js'
 import {
   type ApiList,
   type ApiObject,
@@ -83,8 +84,11 @@ const patchTypes = {
   json: 'application/json-patch+json',
   merge: 'application/merge-patch+json',
   strategic: 'application/strategic-merge-patch+json',
-  apply: 'application/apply-patch+yaml' // JSON is YAML.
+  apply: 'application/apply-patch+yaml'
 } as const
+
+const bodyText = (body: unknown, contentType: string | undefined): string =>
+  contentType === patchTypes.apply ? escapeForYaml(JSON.stringify(body)) : JSON.stringify(body)
 
 const callTimeoutMs = 30_000
 const attemptTimeoutMs = 10_000
@@ -220,7 +224,7 @@ export class ApiClient {
       ...(contentType === undefined ? {} : { contentType }),
       ...(heads ? { heads } : {}),
       ...(light ? { light } : {}),
-      ...(body === undefined ? {} : { body: encoder.encode(JSON.stringify(body)) })
+      ...(body === undefined ? {} : { body: encoder.encode(bodyText(body, contentType)) })
     }
     const result = yield* this.#exchange(request, options.timeoutMs ?? this.#options.timeoutMs ?? callTimeoutMs, options)
     return result as Result<V>

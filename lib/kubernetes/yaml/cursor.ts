@@ -1,8 +1,19 @@
 // YAML cursor: a place in a text, and the scalars that begin there: plain, quoted, and blocks (YAML 1.1, chapter 9).
 //
-// Each character is looked at a fixed number of times. Lines end with `\n` alone.
+// Each character is looked at a fixed number of times. The caller has replaced each `\r`.
 
-export const yamlError = (line: number, why: string): Error => new Error(`yaml: line ${line}: ${why}`)
+import { YamlError } from './error.js'
+
+/**
+ * A request `body` is read exactly as go-yaml reads it. A `file` may also be JSON, as for kubectl: `\/` and escaped surrogates are valid
+ * in it, and only ASCII characters end its lines.
+ */
+export type Dialect = 'body' | 'file'
+
+const unicodeBreaks = /[\x85\u2028\u2029]/g
+
+/** One line feed becomes a space, and the first of several breaks is dropped. U+2028 and U+2029 are never folded. */
+const foldBreaks = (breaks: string): string => (breaks.startsWith('\n') ? breaks.slice(1) || ' ' : breaks)
 
 /** A blank, the end of a line, or the end of the text. */
 export const isSeparator = (character: string | undefined): boolean =>
@@ -21,16 +32,35 @@ export class Cursor {
   /** Counted from 1. */
   line = 1
   #lineStart = 0
+  #countedTo = 0
+  #characters = 0
+  readonly #isBody: boolean
+  /** The character that ends each line, since `text` has `\n` for all of them. Undefined if they all are `\n`. */
+  readonly #breaks: string | undefined
 
-  constructor(text: string) {
-    this.text = text
+  constructor(text: string, dialect: Dialect) {
+    this.#isBody = dialect === 'body'
+    this.text = this.#isBody ? text.replace(unicodeBreaks, '\n') : text
+    this.#breaks = this.text === text ? undefined : text.replaceAll('\x85', '\n').replace(/[^\n\u2028\u2029]+/g, '')
   }
 
   get column(): number {
     return this.at - this.#lineStart
   }
 
-  fault = (why: string): Error => yamlError(this.line, why)
+  /** How many characters come before this place. A surrogate pair counts as one. */
+  get characters(): number {
+    for (; this.#countedTo < this.at; this.#countedTo++) {
+      if ((this.text.charCodeAt(this.#countedTo) & 0xfc00) !== 0xdc00) this.#characters++
+    }
+    return this.#characters
+  }
+
+  fault = (why: string): Error => YamlError.ofScanner(this.line, why)
+
+  #breaksSince(line: number): string {
+    return this.#breaks?.slice(line - 1, this.line - 1) ?? '\n'.repeat(this.line - line)
+  }
 
   /** Steps over a `\n`. */
   nextLine(): void {
@@ -83,7 +113,7 @@ export class Cursor {
     return text.slice(start, at)
   }
 
-  /** What blanks and line breaks between two words stand for: one break is a space, and of several the first does not count. */
+  /** What blanks and line breaks between two words stand for. */
   #gap(indent: number): string {
     const { text, at: start, line } = this
     for (let character = text[this.at]; character !== undefined && isSeparator(character); character = text[this.at]) {
@@ -93,7 +123,7 @@ export class Cursor {
       else this.at++
     }
     if (this.line === line) return text.slice(start, this.at)
-    return this.line === line + 1 ? ' ' : '\n'.repeat(this.line - line - 1)
+    return foldBreaks(this.#breaksSince(line))
   }
 
   quoted(): string {
@@ -119,19 +149,21 @@ export class Cursor {
     if (name === '\n') {
       const { line } = this
       this.#gap(0)
-      return '\n'.repeat(this.line - line - 1)
+      return this.#breaksSince(line + 1)
     }
     const digits = codeDigits.get(name) ?? 0
     const code = this.text.slice(this.at + 1, this.at + 1 + digits)
     this.at += 1 + digits
     if (digits === 0) {
       const character = escapes.get(name)
-      if (character === undefined) throw this.fault('found unknown escape character')
+      if (character === undefined || (name === '/' && this.#isBody)) throw this.fault('found unknown escape character')
       return character
     }
     if (code.length < digits || !/^[0-9a-fA-F]+$/.test(code)) throw this.fault('did not find expected hexdecimal number')
-    if (Number.parseInt(code, 16) > codePointMax) throw this.fault('found invalid Unicode character escape code')
-    return String.fromCodePoint(Number.parseInt(code, 16))
+    const point = Number.parseInt(code, 16)
+    const isSurrogate = point >= 0xd800 && point <= 0xdfff
+    if (point > codePointMax || (isSurrogate && this.#isBody)) throw this.fault('found invalid Unicode character escape code')
+    return String.fromCodePoint(point)
   }
 
   /** After `|` or `>`. `outer`: the column of the map or list that it is in; -1 outside of any. */
@@ -150,18 +182,18 @@ export class Cursor {
     while (this.column === indent && this.at < this.text.length) {
       const { at: start, line } = this
       const isFoldable = isFolded && !isSeparator(this.text[start])
-      const breaks = line - lastLine
+      const breaks = this.#breaksSince(lastLine)
       this.toLineEnd()
-      value += wasFolded && isFoldable ? '\n'.repeat(breaks - 1) || ' ' : '\n'.repeat(breaks)
+      value += wasFolded && isFoldable ? foldBreaks(breaks) : breaks
       value += this.text.slice(start, this.at)
       wasFolded = isFoldable
       lastLine = line
       if (this.at < this.text.length) this.nextLine()
       this.#emptyLines(indent)
     }
-    const breaks = this.line - lastLine
-    if (chomping === '+') return value + '\n'.repeat(breaks)
-    return chomping === '-' || value === '' || breaks === 0 ? value : `${value}\n`
+    const breaks = this.#breaksSince(lastLine)
+    if (chomping === '+') return value + breaks
+    return chomping === '-' || value === '' ? value : value + breaks.charAt(0)
   }
 
   /** Steps over them, and over the indentation of the next line. Answers the last column that it reached in any. */

@@ -4,7 +4,8 @@
 // for us, promises neither: 3 MB take it 12 s and a gigabyte, and it refuses files that go-yaml takes.
 
 import { nestingMax, valuesMax } from '../object/index.js'
-import { yamlError } from './cursor.js'
+import type { Dialect } from './cursor.js'
+import { YamlError } from './error.js'
 import { Scanner, type Token } from './scanner.js'
 
 export interface ScalarNode {
@@ -32,8 +33,8 @@ export interface AliasNode {
 export type YamlNode = ScalarNode | CollectionNode | AliasNode
 
 /** Each is read when it is asked for. Throws an Error at the first fault, which says in which line it is. */
-export function* treesOf(text: string): Generator<YamlNode> {
-  const scanner = new Scanner(text)
+export function* treesOf(text: string, dialect: Dialect = 'file'): Generator<YamlNode> {
+  const scanner = new Scanner(text, dialect)
   for (let isFirst = true; ; isFirst = false) {
     while (!isFirst && scanner.peek().type === '...') scanner.take()
     if (scanner.peek().type === 'end') return
@@ -100,7 +101,7 @@ class Parser {
     if (isBlock || type === '[' || type === '{' || (type === '-' && place === 'value')) return this.#collection(type, line, anchor)
     const isScalar = type === 'plain' || type === 'text'
     if (isScalar) this.#scanner.take()
-    else if (anchor === undefined && tag === undefined) throw yamlError(line, 'did not find expected node content')
+    else if (anchor === undefined && tag === undefined) throw YamlError.ofParser(line, 'did not find expected node content')
     const node: ScalarNode = isScalar ? { type: 'scalar', line, text, isPlain: type === 'plain', tag } : empty(line, tag)
     if (anchor !== undefined) this.#anchors.set(anchor, node)
     return node
@@ -109,15 +110,15 @@ class Parser {
   #tagOf({ text, line }: Token): string {
     if (text.startsWith('!<')) return text.slice(2, -1)
     const handle = /^![\w-]*!/.exec(text)?.[0] ?? '!'
-    if (handle !== '!' && text === handle) throw yamlError(line, 'did not find expected tag URI')
+    if (handle !== '!' && text === handle) throw YamlError.ofScanner(line, 'did not find expected tag URI')
     const prefix = this.#handles.get(handle) ?? (handle === '!!' ? 'tag:yaml.org,2002:' : handle === '!' ? '!' : undefined)
-    if (prefix === undefined) throw yamlError(line, 'found undefined tag handle')
+    if (prefix === undefined) throw YamlError.ofParser(line, 'found undefined tag handle')
     return text === '!' ? text : prefix + text.slice(handle.length)
   }
 
   /** `opening`: the token that it begins with; `?` for a single pair in a list in brackets. */
   #collection(opening: Token['type'], line: number, anchor: string | undefined): CollectionNode {
-    if (++this.#depth > nestingMax) throw yamlError(line, `exceeded max depth of ${nestingMax}`)
+    if (++this.#depth > nestingMax) throw YamlError.ofScanner(line, `exceeded max depth of ${nestingMax}`)
     const items: YamlNode[] = []
     const node: CollectionNode = { type: opening === 'map' || opening === '{' || opening === '?' ? 'map' : 'list', line, items }
     if (anchor !== undefined) this.#anchors.set(anchor, node)
@@ -155,7 +156,7 @@ class Parser {
   }
 
   #add(items: YamlNode[], value: YamlNode): void {
-    if (++this.#values > valuesMax) throw yamlError(value.line, `exceeded max number of ${valuesMax} values`)
+    if (++this.#values > valuesMax) throw YamlError.ofScanner(value.line, `exceeded max number of ${valuesMax} values`)
     items.push(value)
   }
 
@@ -170,6 +171,6 @@ class Parser {
   }
 
   #expect(type: Token['type'], what: string): void {
-    if (this.#taken(type) === undefined) throw yamlError(this.#scanner.peek().line, `did not find expected ${what}`)
+    if (this.#taken(type) === undefined) throw YamlError.ofParser(this.#scanner.peek().line, `did not find expected ${what}`)
   }
 }

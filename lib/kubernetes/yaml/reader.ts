@@ -4,8 +4,10 @@
 // What aliases unfold to is bounded.
 
 import { Document, type Tags, visit } from 'yaml'
+import { escapeForYaml } from '../../runtime/std/index.js'
 import { nestingMax, setOwn, sizeFault } from '../object/index.js'
-import { yamlError } from './cursor.js'
+import type { Dialect } from './cursor.js'
+import { YamlError } from './error.js'
 import { type AliasNode, type CollectionNode, type ScalarNode, treesOf, type YamlNode } from './parser.js'
 import { type ScalarValue, scalarOf } from './scalar.js'
 
@@ -16,17 +18,17 @@ export interface ReadYaml {
 }
 
 /** The first document. Throws an Error that says what is wrong, and in which line. */
-export function readYaml(text: string): ReadYaml {
-  const [first] = documentsIn(text)
+export function readYaml(text: string, dialect: Dialect = 'file'): ReadYaml {
+  const [first] = documentsIn(text, dialect)
   return first ?? { value: null, duplicates: undefined }
 }
 
 /** Each document of the text, empty ones too. */
-export function* documentsIn(given: string): Generator<ReadYaml> {
+export function* documentsIn(given: string, dialect: Dialect = 'file'): Generator<ReadYaml> {
   const text = given.includes('\r') ? given.replace(/\r\n?/g, '\n') : given // Each ends a line in YAML.
   const foreign = text.search(unreadable)
-  if (foreign >= 0) throw new Error(`yaml: line ${text.slice(0, foreign).split('\n').length}: control characters are not allowed`)
-  for (const tree of treesOf(text)) {
+  if (foreign >= 0) throw new YamlError(text.slice(0, foreign).split('\n').length, 'control characters are not allowed')
+  for (const tree of treesOf(text, dialect)) {
     const reader = new YamlReader()
     const value = reader.value(tree)
     const fault = sizeFault(value)
@@ -48,22 +50,17 @@ export function formatYaml(value: unknown): string {
       const isText = scalarOf(node.value, true, undefined).kind === 'string' && node.value !== '<<'
       // A block takes its indentation from its first line, so that may not begin with a blank or a tab.
       const isBadBlock = /^\s/.test(node.value) && node.value.includes('\n')
-      if (!isText || isBadBlock || node.value.search(escaped) >= 0) node.type = 'QUOTE_DOUBLE'
+      if (!isText || isBadBlock || escapeForYaml(node.value) !== node.value) node.type = 'QUOTE_DOUBLE'
     }
   })
-  return document
-    .toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY, indentSeq: false })
-    .replace(escaped, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  return escapeForYaml(document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY, indentSeq: false }))
 }
 
 /** With its tag of merges, the library writes the text `<<` without quotes, whatever it is told. */
 const withoutMerge = (tags: Tags): Tags => tags.filter(tag => typeof tag === 'string' || tag.tag !== mergeTag)
 const mergeTag = 'tag:yaml.org,2002:merge'
 
-/** Breaks and marks of which YAML would make something else, even within quotes. */
-const escaped = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g
-
-const unreadable = /[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufefe\uff00-\ufffd\u{10000}-\u{10ffff}]/u
+const unreadable = /[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u
 
 // Against documents that unfold without end: how many of all values may come from aliases, once there are many (go-yaml's allowedAliasRatio).
 const fewValues = 1000
@@ -130,7 +127,7 @@ class YamlReader {
   #merge(map: JsonMap, node: YamlNode, line: number): void {
     this.#count(node)
     if (node.type === 'alias') return this.#behind(node, target => this.#merge(map, target, line))
-    if (node.type !== 'map') throw yamlError(line, 'map merge requires map or sequence of maps as the value')
+    if (node.type !== 'map') throw new YamlError(line, 'map merge requires map or sequence of maps as the value')
     this.#enter()
     this.#fill(map, node)
     this.#depth--
@@ -147,9 +144,9 @@ class YamlReader {
   #keyOf(node: YamlNode): string {
     this.#count(node)
     if (node.type === 'alias') return this.#behind(node, target => this.#keyOf(target))
-    if (node.type !== 'scalar') throw yamlError(node.line, 'invalid map key: a map or a list')
+    if (node.type !== 'scalar') throw new YamlError(node.line, 'invalid map key: a map or a list')
     const value = scalarAt(node)
-    if (value.kind === 'null') throw yamlError(node.line, 'unsupported map key: null')
+    if (value.kind === 'null') throw new YamlError(node.line, 'unsupported map key: null')
     return value.asKey
   }
 
@@ -167,7 +164,7 @@ function scalarAt({ text, isPlain, tag, line }: ScalarNode): ScalarValue {
   try {
     return scalarOf(text, isPlain, tag)
   } catch (error) {
-    throw yamlError(line, error instanceof Error ? error.message : String(error))
+    throw new YamlError(line, error instanceof Error ? error.message : String(error))
   }
 }
 

@@ -4,7 +4,8 @@
 // needs no blank before it. Faults have go-yaml's words. That something is a key shows only at its colon, so the tokens after a possible key
 // are held back, for one line and 1,024 characters at most.
 
-import { Cursor, isSeparator, yamlError } from './cursor.js'
+import { Cursor, type Dialect, isSeparator } from './cursor.js'
+import { YamlError } from './error.js'
 
 type Sign = '[' | ']' | '{' | '}' | ',' | '-' | '?' | ':' | '---' | '...'
 
@@ -18,7 +19,8 @@ export interface Token {
 interface PossibleKey {
   /** How many tokens come before it. */
   readonly index: number
-  readonly at: number
+  /** How many characters come before it. */
+  readonly characters: number
   readonly line: number
   readonly column: number
   /** It stands where a map goes on, so it can be nothing else. */
@@ -26,13 +28,14 @@ interface PossibleKey {
   readonly level: number
 }
 
-const keyCharactersMax = 1024
+export const keyCharactersMax = 1024
 const directive = /%(?:YAML|TAG)[ \t][^\n]*/y
 const anchorName = /[\w-]+(?=[ \t\n?:,\]}%@`]|$)/y
 const tagText = /(?:!<[\w;/?:@&=+$,.!~*'()[\]%-]+>|![\w;/?:@&=+$,.!~*'()[\]%-]*)(?=[ \t\n]|$)/y
 
 export class Scanner {
   readonly #cursor: Cursor
+  readonly #dialect: Dialect
   readonly #queue: Token[] = []
   #taken = 0
   /** The columns of the maps and lists that are open. */
@@ -42,8 +45,9 @@ export class Scanner {
   readonly #keysByIndex = new Map<number, PossibleKey>()
   #mayBeKey = true
 
-  constructor(text: string) {
-    this.#cursor = new Cursor(text)
+  constructor(text: string, dialect: Dialect) {
+    this.#dialect = dialect
+    this.#cursor = new Cursor(text, dialect)
   }
 
   peek(): Token {
@@ -129,6 +133,8 @@ export class Scanner {
   /** The end of the text, of a document, or a directive: all that is indented ends. */
   #boundary(): void {
     const cursor = this.#cursor
+    // go-yaml puts the end of the text on a line of its own.
+    if (this.#dialect === 'body' && cursor.column > 0) cursor.line++
     const { text, at, line } = cursor
     this.#outdent(-1)
     for (const key of at === text.length ? this.#keys : this.#keys.slice(-1)) this.#dropKey(key)
@@ -188,10 +194,17 @@ export class Scanner {
 
   #noteKey(): void {
     if (!this.#mayBeKey) return
-    const { at, line, column } = this.#cursor
+    const { characters, line, column } = this.#cursor
     const level = this.#keys.length - 1
     this.#dropKey(this.#keys[level])
-    const key = { index: this.#taken + this.#queue.length, at, line, column, isRequired: level === 0 && column === this.#indent, level }
+    const key = {
+      index: this.#taken + this.#queue.length,
+      characters,
+      line,
+      column,
+      isRequired: level === 0 && column === this.#indent,
+      level
+    }
     this.#keys[level] = key
     this.#keysByIndex.set(key.index, key)
   }
@@ -199,13 +212,13 @@ export class Scanner {
   /** Whether a colon can still make it a key. */
   #isOpen(key: PossibleKey | undefined): boolean {
     if (key === undefined) return false
-    if (key.line === this.#cursor.line && this.#cursor.at - key.at <= keyCharactersMax) return true
+    if (key.line === this.#cursor.line && this.#cursor.characters - key.characters <= keyCharactersMax) return true
     this.#dropKey(key)
     return false
   }
 
   #dropKey(key: PossibleKey | undefined): void {
-    if (key?.isRequired === true) throw yamlError(key.line, "could not find expected ':'")
+    if (key?.isRequired === true) throw YamlError.ofScanner(key.line, "could not find expected ':'", this.#cursor.line)
     if (key !== undefined) this.#forget(key)
   }
 

@@ -5,6 +5,7 @@
 import * as http2 from 'node:http2'
 import * as https from 'node:https'
 import { type ApiError, failed, ok, type Result, statusError } from '../../kubernetes/client/index.js'
+import { escapeForYaml } from '../../runtime/std/index.js'
 import type { Credentials } from './credentials.js'
 
 export interface ApiRequest {
@@ -222,7 +223,7 @@ function sentOf({ body, contentType, headers = {} }: ApiRequest): {
   payload: Buffer | undefined
 } {
   if (body === undefined) return { headers, payload: undefined }
-  const payload = Buffer.from(JSON.stringify(body))
+  const payload = Buffer.from(escapeForYaml(JSON.stringify(body)))
   return { headers: { ...headers, 'content-type': contentType ?? jsonType, 'content-length': payload.length }, payload }
 }
 

@@ -24,3 +24,7 @@ export function endOfJsonString(text: string, start: number): number {
   }
   return text.length
 }
+
+/** Escapes the characters that YAML rejects or changes even within double quotes. JSON needs this before it is sent as an apply. */
+export const escapeForYaml = (text: string): string =>
+  text.replace(/[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)

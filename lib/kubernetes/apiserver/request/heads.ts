@@ -34,7 +34,9 @@ function newHeaders(reply: Pick<Reply, 'contentType' | 'headers'>, warnings: rea
 
 /** RFC 7234, 5.5, as upstream's NewWarningHeader: quotes and backslashes are escaped, all else stands as it is. */
 function warningsOf(given: readonly string[]): string {
-  const texts = [...new Set(given)].map(text => [...text.slice(0, 2 * warningsCharactersMax + 1).replace(/\p{Cc}/gu, ' ')])
+  const texts = [...new Set(given.flatMap(splitYamlErrors))].map(text => [
+    ...text.slice(0, 2 * warningsCharactersMax + 1).replace(/\p{Cc}/gu, ' ')
+  ])
   let left = warningsCharactersMax
   const isCut = texts.reduce((sum, text) => sum + text.length, 0) > left
   const fields: string[] = []
@@ -46,6 +48,11 @@ function warningsOf(given: readonly string[]): string {
   }
   return fields.join(', ')
 }
+
+const yamlErrors = /^(?:error converting YAML to JSON: )?yaml: unmarshal errors:\n {2}/
+
+/** Each duplicate key of a YAML body gets its own warning (upstream's parseYAMLWarnings). */
+const splitYamlErrors = (text: string): readonly string[] => (yamlErrors.test(text) ? text.replace(yamlErrors, '').split('\n  ') : [text])
 
 /** A client of messages finds the Status in the detail. */
 export const statusRefusal = (reply: Reply): Refusal => refuse('status', new TextDecoder().decode(reply.body))

@@ -1,15 +1,39 @@
-// YAML: a body that its sender calls YAML. Clients in Go send JSON as that, and reading it as what it is takes a hundredth of the time.
+// YAML: a request body whose content type is YAML.
+//
+// Go clients send JSON under that type, and a JSON parser needs a hundredth of the time. Upstream always uses go-yaml, which rejects or
+// changes some valid JSON. So the fast path takes only the bodies on which both parsers are sure to agree.
 
 import { findDuplicateFields, mayHaveDuplicates, nestingMax, readJson, sizeFault } from '../../object/index.js'
-import { type ReadYaml, readYaml } from '../../yaml/index.js'
+import { keyCharactersMax, type ReadYaml, readYaml, YamlError } from '../../yaml/index.js'
 
-/** Throws an Error that says what is wrong, and in which line. */
+/** Throws an Error with go-yaml's message. */
 export function parseYaml(text: string): ReadYaml {
-  const json = text.startsWith('{') ? jsonOrNone(text) : undefined
+  const json = text.startsWith('{') && !textMayDiffer(text) ? jsonOrNone(text) : undefined
   const fault = text.length > 2 * nestingMax ? sizeFault(json) : undefined
   if (fault !== undefined) throw new Error(`yaml: ${fault}`)
-  const isPlain = json !== undefined && !(mayHaveDuplicates(text, json) && findDuplicateFields(text).length > 0)
-  return isPlain ? { value: json, duplicates: undefined } : readYaml(text)
+  const isPlain = json !== undefined && !valueMayDiffer(json) && !(mayHaveDuplicates(text, json) && findDuplicateFields(text).length > 0)
+  try {
+    return isPlain ? { value: json, duplicates: undefined } : readYaml(text, 'body')
+  } catch (error) {
+    throw error instanceof YamlError ? new Error(error.upstreamMessage) : error
+  }
+}
+
+/** Control characters and Unicode line breaks; `\/` and escaped surrogates; a colon that may be too far from its key. */
+const doubtfulText = /[\x7f-\x9f\u2028\u2029\ufffe\uffff]|\\(?:\/|u[dD][89a-fA-F])|"[ \t\r\n]+:/
+
+/** Tabs are valid between the braces, but not at the start of a line after them. */
+const textMayDiffer = (text: string): boolean => doubtfulText.test(text) || text.includes('\t', text.lastIndexOf('}'))
+
+/** A key of this length fits YAML's limit with its quotes, even if each character is written as an escape of six. */
+const safeKeyLengthMax = Math.floor((keyCharactersMax - 2) / 6)
+
+/** Looks for a long key, and for a number such as 1e999, which YAML reads as a string. */
+function valueMayDiffer(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return typeof value === 'number' && !Number.isFinite(value)
+  if (Array.isArray(value)) return value.some(valueMayDiffer)
+  for (const key in value) if (key.length > safeKeyLengthMax || valueMayDiffer((value as Record<string, unknown>)[key])) return true
+  return false
 }
 
 function jsonOrNone(text: string): object | undefined {

@@ -271,9 +271,9 @@ const badYaml: readonly (readonly [text: string, message: RegExp])[] = [
   ['<<: 3', /map merge requires map or sequence of maps as the value/],
   ['~: 1', /unsupported map key/],
   ['? [a]\n: 1', /invalid map key/],
-  ['a: !!int x', /line 1: cannot decode !!str `x` as a !!int/],
+  ['a: !!int x', /^yaml: cannot decode !!str `x` as a !!int/],
   ['a: .inf', /json: unsupported value/],
-  ['a: 1\nb: \x01', /line 2: control characters are not allowed/],
+  ['a: 1\nb: \x01', /^yaml: control characters are not allowed/],
   [
     `a: &a [x]\n${'bcdefgh'.replace(/./g, name => `${name}: &${name} [${`*${String.fromCharCode(name.charCodeAt(0) - 1)},`.repeat(20)}]\n`)}`,
     /excessive aliasing/

@@ -1,0 +1,24 @@
+// YAML error: what is wrong in a text, and where.
+//
+// `message` names the true line, for people who edit a file. The API server responds with `upstreamMessage`: each stage of go-yaml v2
+// numbers lines in its own way (decode.go).
+
+export class YamlError extends Error {
+  readonly upstreamMessage: string
+
+  /** An `upstreamLine` of 0 means that go-yaml names no line, as for invalid characters and values. */
+  constructor(line: number, why: string, upstreamLine = 0) {
+    super(`yaml: line ${line}: ${why}`)
+    this.upstreamMessage = upstreamLine === 0 ? `yaml: ${why}` : `yaml: line ${upstreamLine}: ${why}`
+  }
+
+  /** go-yaml's scanner names the line that it has reached, unless that is the first. */
+  static ofScanner(line: number, why: string, reachedLine = line): YamlError {
+    return new YamlError(line, why, reachedLine === 1 ? 0 : reachedLine)
+  }
+
+  /** go-yaml's parser counts lines from 0. */
+  static ofParser(line: number, why: string): YamlError {
+    return new YamlError(line, why, line - 1)
+  }
+}
