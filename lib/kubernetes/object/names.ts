@@ -214,12 +214,12 @@ export function pathSegmentFaults(text: string, isPrefix: boolean): string[] {
 
 /**
  * A check of object names from a check of strings: a generateName's prefix may end in a dash, which the generated part follows
- * (upstream's NameIsDNSSubdomain and its like mask it).
+ * (upstream's NameIsDNSSubdomain and its like replace the last two characters by one, so the longest name plus a dash is a valid prefix).
  */
 export const nameRule =
   (check: NameCheck) =>
   (name: string, isPrefix: boolean): readonly string[] =>
-    check(isPrefix && name.length > 1 && name.endsWith('-') ? `${name.slice(0, -1)}a` : name)
+    check(isPrefix && name.length > 1 && name.endsWith('-') ? `${name.slice(0, -2)}a` : name)
 
 export const subdomainName = nameRule(dns1123SubdomainFaults)
 export const labelName = nameRule(dns1123LabelFaults)

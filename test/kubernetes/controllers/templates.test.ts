@@ -3,6 +3,7 @@
 import t from 'tap'
 import { type Resource, resources } from '../../../lib/kubernetes/client/index.js'
 import { type ApiObject, controllerOf } from '../../../lib/kubernetes/object/index.js'
+import { subdomainName } from '../../../lib/kubernetes/object/names.js'
 import { status } from '../client/fake-api.js'
 import { Cluster } from './cluster.js'
 
@@ -196,4 +197,24 @@ t.test('Endpoints written by hand may come before their service, and go with it'
   cluster.call(client => client.delete(resources.services, at))
   wait()
   t.strictSame(names(resources.endpoints), [])
+})
+
+t.test("a StatefulSet's service name replaces the subdomain of its template, even if it is empty", async t => {
+  const { cluster, make } = start()
+  const spec = { ...stateful, replicas: 1, template: { metadata: { labels }, spec: { containers, hostname: 'h', subdomain: 'other' } } }
+  make(resources.statefulSets, spec, 'a')
+  make(resources.statefulSets, { ...spec, serviceName: 'service' }, 'b')
+  t.strictSame(
+    cluster.all(resources.pods).map(({ metadata, spec }) => [metadata.generateName, spec.hostname, spec.subdomain]),
+    [
+      ['a-', 'a-0', undefined],
+      ['b-', 'b-0', 'service']
+    ]
+  )
+})
+
+t.test('a workload with the longest name gives its pods a valid generateName', async t => {
+  const { cluster, make } = start()
+  make(resources.replicaSets, { ...work, replicas: 1 }, 'a'.repeat(253))
+  t.strictSame(subdomainName(cluster.all(resources.pods)[0].metadata.generateName, true), [])
 })

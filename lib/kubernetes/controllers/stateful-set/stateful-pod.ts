@@ -28,6 +28,7 @@ export function statefulPod(set: StatefulSet, ordinal: number, revision: Control
   const { metadata, spec } = podOf(set, templateOf(revision))
   const name = `${set.metadata.name}-${ordinal}`
   const { serviceName = '' } = set.spec
+  const { subdomain: _, ...kept } = spec // The service name replaces the template's subdomain, even if it is empty.
   return {
     metadata: {
       ...metadata,
@@ -35,7 +36,7 @@ export function statefulPod(set: StatefulSet, ordinal: number, revision: Control
       labels: { ...metadata.labels, ...identity(name, ordinal), [revisionLabel]: revision.metadata.name ?? '' }
     },
     spec: {
-      ...spec,
+      ...kept,
       hostname: name,
       ...(serviceName === '' ? {} : { subdomain: serviceName }),
       volumes: volumesOf(set, ordinal, spec.volumes ?? [])
