@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import { banned, functionLinesMax } from './tidy/layout.js'
 import { strictMatchers } from './tidy/matchers.js'
+import { ownKeysOnly } from './tidy/own-keys.js'
 import {
   actorsShareTypesOnly,
   compilerIsObeyed,
@@ -62,6 +63,12 @@ const rules: readonly Rule[] = [
       `t.${call}`
     ]),
     good: ['test/a.test.ts', 't.strictSame(a, []); t.match(f([], {}), { a: {}, b: g([]), c: d ?? [] })']
+  },
+  {
+    name: "a user's key finds no inherited property",
+    check: ownKeysOnly,
+    bad: ['labels[key]', 'a.labels?.[term.topologyKey]', 'annotations[name] = b'].map(text => ['lib/a.ts', text]),
+    good: ['lib/a.ts', 'getOwn(labels, key); labels[hashLabel]; for (const key in labels) use(labels[key] as string)']
   },
   {
     name: 'imports go down',

@@ -38,5 +38,5 @@ export const etcdPortsOf = ({ etcdPort, etcd, stores }: ClusterShape): readonly 
 export const keptInOf = ({ etcd }: ClusterShape): string => (etcd === undefined ? '' : `${etcd.servers.join(',')} under ${etcd.prefix}`)
 
 export function definedOf(options: ClusterOptions): Partial<ClusterShape> {
-  return Object.fromEntries(Object.entries(options).filter(([name, value]) => name in defaultShape && value !== undefined))
+  return Object.fromEntries(Object.entries(options).filter(([name, value]) => Object.hasOwn(defaultShape, name) && value !== undefined))
 }

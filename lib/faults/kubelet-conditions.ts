@@ -4,6 +4,7 @@
 
 import type { ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, type Ref } from '../runtime/actor/index.js'
+import { getOwn } from '../runtime/std/index.js'
 import { type Conditions, noConditions } from './conditions.js'
 import type { FaultHost } from './host.js'
 import { type Answer, answerOf, type Steps } from './steps.js'
@@ -58,7 +59,7 @@ export class KubeletConditions {
     this.#conditions = conditions
     const changed = (field: 'exhausted' | 'shuttingDown'): string[] =>
       Object.keys({ ...before[field], ...conditions[field] }).filter(
-        machine => JSON.stringify(before[field][machine]) !== JSON.stringify(conditions[field][machine])
+        machine => JSON.stringify(getOwn<unknown>(before[field], machine)) !== JSON.stringify(getOwn<unknown>(conditions[field], machine))
       )
     const notices = [
       ...changed('exhausted').map(machine => this.#exhaustNotice(machine)),
@@ -69,7 +70,7 @@ export class KubeletConditions {
   }
 
   #exhaustNotice(machine: string): Notice {
-    const resources = this.#conditions.exhausted[machine] ?? []
+    const resources = getOwn(this.#conditions.exhausted, machine) ?? []
     return {
       key: `exhaust ${machine}`,
       everyMs: tellMs,
@@ -80,7 +81,7 @@ export class KubeletConditions {
 
   #shutdownNotice(machine: string): Notice {
     const { clusterMs, turnOff } = this.#around
-    const graces = this.#conditions.shuttingDown[machine]
+    const graces = getOwn(this.#conditions.shuttingDown, machine)
     const isDown = (): boolean => this.#conditions.parts[kubeletOf(machine)]?.isDown === true
     const untilMs = clusterMs() + secondsOf(graces ?? []) * 1000 + marginMs
     function* send(): Flow<Outcome<boolean>> {

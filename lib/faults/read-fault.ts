@@ -1,5 +1,6 @@
 // readFault: what came from elsewhere as a fault, or why it is none. It needs no cluster, so a file is judged before anything starts.
 
+import { getOwn } from '../runtime/std/index.js'
 import { catalogue, type Fault, kindNamed } from './catalogue.js'
 import { FaultError } from './fault.js'
 import { optionsOf, slotsOf } from './form.js'
@@ -64,7 +65,7 @@ function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
 }
 
 /** Callers pass the flags of one fault to another, switched off. */
-const isFlagOfAny = (field: string): boolean => catalogue.some(kind => optionsOf(kind)[field]?.type === 'flag')
+const isFlagOfAny = (field: string): boolean => catalogue.some(kind => getOwn(optionsOf(kind), field)?.type === 'flag')
 
 function readOptions(kind: FaultKind, given: Fields): Fields {
   const options = Object.entries(optionsOf(kind))

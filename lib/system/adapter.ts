@@ -5,6 +5,7 @@
 
 import { disk } from '../io/disk/index.js'
 import { type AnyActor, type Flow, isFlow, type Later, Refusal, refuse, type Step, type Turn } from '../runtime/actor/index.js'
+import { getOwn } from '../runtime/std/index.js'
 import { type ContextHost, UserContext } from './context.js'
 import { textOf } from './globals.js'
 import { Instance } from './instance.js'
@@ -114,7 +115,7 @@ class Life implements ContextHost {
     const occasion = { who: `${this.ours.self}, handling ${type} from ${from},`, from }
     const answerOf = (value: unknown): unknown => (!isAsked ? undefined : value instanceof Refusal ? value : this.#copy(value, 'answered'))
     return this.#turn(occasion, () => {
-      const result = this.actor.on?.[type]?.(this.#ctx, this.#state, this.#copy(body, 'was called'))
+      const result = getOwn(this.actor.on, type)?.(this.#ctx, this.#state, this.#copy(body, 'was called'))
       if (!isFlow(result)) return answerOf(result)
       const first = this.#advance(result, undefined)
       if (first.done === true) return answerOf(first.value)
@@ -126,7 +127,7 @@ class Life implements ContextHost {
 
   wake(name: string): void {
     this.#turn({ who: `${this.ours.self}, in timer ${name},`, from: this.ours.self }, () => {
-      const result = this.actor.timers?.[name]?.(this.#ctx, this.#state)
+      const result = getOwn(this.actor.timers, name)?.(this.#ctx, this.#state)
       if (isFlow(result)) this.run(result)
     })
   }

@@ -122,12 +122,12 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/store/etcd': { imports: [...ports, 'lib/runtime/protobuf', ...state] },
   'lib/store/etcd-storage': { imports: [...ports, 'lib/runtime/protobuf', 'lib/store/storage'] },
 
-  'lib/kubernetes/gates': { imports: [] },
+  'lib/kubernetes/gates': { imports: ['lib/runtime/std'] },
   'lib/kubernetes/names': { imports: [] },
   'lib/kubernetes/object': { imports: ['lib/runtime/std'] },
   'lib/kubernetes/yaml': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['yaml'] },
   'lib/kubernetes/cel': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['re2js'] },
-  'lib/kubernetes/openapi': { imports: ['lib/runtime/protobuf', ...of('kubernetes', 'names object')] },
+  'lib/kubernetes/openapi': { imports: ['lib/runtime/std', 'lib/runtime/protobuf', ...of('kubernetes', 'names object')] },
   'lib/kubernetes/exec': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/usage': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/kinds': {
@@ -140,7 +140,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: ['lib/runtime/trace', 'lib/kubernetes/network']
   },
   'lib/kubernetes/volumes': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
-  'lib/kubernetes/devices': { imports: of('kubernetes', 'object cel'), types: ['lib/kubernetes/kinds'] },
+  'lib/kubernetes/devices': { imports: ['lib/runtime/std', ...of('kubernetes', 'object cel')], types: ['lib/kubernetes/kinds'] },
   'lib/kubernetes/network/ingress-router/node': { imports: [...realPorts, 'lib/kubernetes/network'], node: true },
   'lib/kubernetes/client': { imports: [...base, ...api] },
   'lib/kubernetes/apiserver': {
@@ -195,7 +195,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/program': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/program/node': { imports: [...realPorts, 'lib/containers/program'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/module': { imports: ports, types: ['lib/kubernetes/kubelet'] },
-  'lib/containers/directories': { imports: ['lib/runtime/threads'], types: ['lib/kubernetes/kubelet'], node: true },
+  'lib/containers/directories': { imports: ['lib/runtime/std', 'lib/runtime/threads'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/filesystem': {
     imports: [...base, 'lib/runtime/threads', ...of('containers', 'shell directories')],
     types: ['lib/kubernetes/kubelet'],
@@ -224,7 +224,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/pod-network': { imports: [...ports, 'lib/kubernetes/network'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/pod-network/node': { imports: [...realPorts, 'lib/kubernetes/network', 'lib/containers/pod-network'], node: true },
   'lib/containers/runc/volumes': {
-    imports: ['lib/io/namespace/node', 'lib/containers/directories'],
+    imports: ['lib/runtime/std', 'lib/io/namespace/node', 'lib/containers/directories'],
     types: ['lib/kubernetes/kubelet'],
     node: true
   },

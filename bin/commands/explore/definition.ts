@@ -1,6 +1,7 @@
 // The options of `kabuki explore`.
 
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { getOwn } from '../../../lib/runtime/std/index.js'
 import { jobsMax } from '../../../lib/testing/explore/index.js'
 import { count, duration, filePath, output, timerMsMax } from '../../arguments.js'
 import { type ExploreFlags, exitCodes, runExploration } from './explore.js'
@@ -15,7 +16,7 @@ const filled = (text: string): string => {
 }
 
 function variables(text: string, before: Readonly<Record<string, string>> = {}): Record<string, string> {
-  const [, name, value = process.env[name ?? '']] = /^([^=\s]+)(?:=(.*))?$/s.exec(text) ?? []
+  const [, name, value = getOwn(process.env, name ?? '')] = /^([^=\s]+)(?:=(.*))?$/s.exec(text) ?? []
   if (name === undefined) throw new InvalidArgumentError('NAME=VALUE, or the NAME of a variable of yours')
   if (value === undefined) throw new InvalidArgumentError(`a variable that is set, or ${name}=VALUE`)
   return { ...before, [name]: value }

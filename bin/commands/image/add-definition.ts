@@ -1,6 +1,7 @@
 // The command `kabuki image add`, with its arguments and options.
 
 import { type Command, InvalidArgumentError } from 'commander'
+import { getOwn } from '../../../lib/runtime/std/index.js'
 import { dataDir, filePath, output } from '../../arguments.js'
 
 type Env = Readonly<Record<string, string>>
@@ -21,7 +22,7 @@ export function defineAdd(image: Command): void {
 }
 
 function variables(text: string, before: Env = {}): Env {
-  const [, name, value = process.env[text]] = /^([^=\s]+)(?:=(.*))?$/s.exec(text) ?? []
+  const [, name, value = getOwn(process.env, text)] = /^([^=\s]+)(?:=(.*))?$/s.exec(text) ?? []
   if (name === undefined || value === undefined)
     throw new InvalidArgumentError('a name and a value, or the name of a variable that is set: MODE=test')
   return { ...before, [name]: value }

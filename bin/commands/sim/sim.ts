@@ -24,7 +24,7 @@ import {
   shrunk,
   writeFailure
 } from '../../../lib/proof/search/index.js'
-import { formatDuration } from '../../../lib/runtime/std/index.js'
+import { formatDuration, getOwn } from '../../../lib/runtime/std/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import { seedPoolUrl, seedsUrlOf } from '../../../lib/simulation/node/index.js'
 import { TraceFile } from '../../format/trace-file.js'
@@ -57,7 +57,7 @@ const aliases: Readonly<Record<string, WorkloadName>> = { store: 'kv', cluster: 
 export const workloadNames: readonly string[] = [...Object.keys(workloads), 'all']
 
 export function workloadOf(name: string): WorkloadName | 'all' | undefined {
-  const own = aliases[name] ?? name
+  const own = getOwn(aliases, name) ?? name
   return own === 'all' || isWorkload(own) ? own : undefined
 }
 

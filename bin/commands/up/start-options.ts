@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
 import type { ClusterOptions } from '../../../lib/cluster/index.js'
 import { type ClusterShape, defaultShape } from '../../../lib/plan/index.js'
+import { getOwn } from '../../../lib/runtime/std/index.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
 import { usageFault } from '../../output.js'
 import { addOptions } from './definition.js'
@@ -39,7 +40,7 @@ const notHere = ['detach', 'output', 'ephemeral']
 /** Throws an Error that says what is wrong. */
 export async function readStartOptions({ flags = [], images = [], ...options }: StartOptions): Promise<ClusterOptions> {
   const passedOn = Object.fromEntries(plain.flatMap(name => (options[name] === undefined ? [] : [[name, options[name]]])))
-  const spoken = Object.entries(options).filter(([name]) => !(name in passedOn))
+  const spoken = Object.entries(options).filter(([name]) => !Object.hasOwn(passedOn, name))
   const words = [
     ...spoken.flatMap(([name, value]) => wordsOf(name, value)),
     ...images.flatMap(image => ('command' in image ? [] : imageWord(image))),
@@ -77,7 +78,7 @@ function parse(words: readonly string[]): UpOptions {
 }
 
 function wordsOf(name: string, value: unknown): readonly string[] {
-  const flag = `--${flagOf[name] ?? name.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
+  const flag = `--${getOwn(flagOf, name) ?? name.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
   const isUsual = !value && value === defaultShape[name as keyof ClusterShape] // 0, false or '': nothing was asked for.
   if (value === undefined || isUsual) return []
   if (value === true) return [flag]

@@ -4,6 +4,7 @@
 // its own: so `--ephemeral` and a lost data directory work on an old prefix. From then on only those with the keys get in.
 
 import { membersMax } from '../../kubernetes/network/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 
 /** Of the record, the file of keys, and all else that members must read alike. */
 export const recordFormat = 1
@@ -168,7 +169,9 @@ function unreadable(
   { encryption: writer }: Pick<Member, 'encryption'>
 ): string | undefined {
   if (reader === undefined || writer === undefined) return undefined
-  return Object.keys({ ...reader, ...writer }).find(resource => !(reader[resource] ?? ['']).includes(writer[resource]?.[0] ?? ''))
+  return Object.keys({ ...reader, ...writer }).find(
+    resource => !(getOwn(reader, resource) ?? ['']).includes(getOwn(writer, resource)?.[0] ?? '')
+  )
 }
 
 /** Of the text in etcd. A text says why it cannot be used. */

@@ -7,6 +7,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { OpenedVolume, VolumeFiles } from '../../kubernetes/kubelet/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 import { markFileOf } from '../../runtime/threads/index.js'
 import { unless } from './handle.js'
 import { removeDirectory } from './walks.js'
@@ -72,7 +73,7 @@ export class LastingDirectory {
           if (unless(['EEXIST'], () => fs.mkdirSync(directory))) fs.chmodSync(directory, 0o755)
         }
         if (!name.endsWith('/')) fs.writeFileSync(path.join(aside, name), content)
-        fs.chmodSync(path.join(aside, name), modes[name] ?? (name.endsWith('/') ? 0o755 : 0o644))
+        fs.chmodSync(path.join(aside, name), getOwn(modes, name) ?? (name.endsWith('/') ? 0o755 : 0o644))
       }
       fs.chmodSync(aside, rootMode)
       if (!fs.existsSync(this.path)) unless(['ENOTEMPTY', 'EEXIST'], () => fs.renameSync(aside, this.path)) // Another thread was first.

@@ -1,6 +1,6 @@
 // Arguments: the flags of a command line as Go's programs take them: `--name value`, `--name=value`, `-name=value`. Pure.
 
-import { goDurationMs } from '../../runtime/std/index.js'
+import { getOwn, goDurationMs } from '../../runtime/std/index.js'
 
 export class Arguments {
   readonly #values = new Map<string, string>()
@@ -21,7 +21,7 @@ export class Arguments {
         if (arg === '--') break
         continue
       }
-      const name = short[given] ?? given
+      const name = getOwn(short, given) ?? given
       if (!names.has(name)) this.unknown ??= arg
       this.#values.set(name, value ?? (bare.has(name) ? 'true' : (args[++i] ?? '')))
     }

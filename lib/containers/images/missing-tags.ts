@@ -1,5 +1,6 @@
 // MissingTags: tags that no registry has, with which people rehearse a rollout that fails. Any other tag of a stand-in is there. Pure.
 
+import { getOwn } from '../../runtime/std/index.js'
 import { originOf } from './registries.js'
 
 /** Of every image. */
@@ -13,4 +14,4 @@ const ofTutorials: Readonly<Record<string, readonly string[]>> = {
 }
 
 export const isMissingTag = (repository: string, tag: string): boolean =>
-  saysSo.test(tag) || ofTutorials[originOf(repository)]?.includes(tag) === true
+  saysSo.test(tag) || getOwn(ofTutorials, originOf(repository))?.includes(tag) === true

@@ -1,5 +1,6 @@
 // OsRelease: which distribution an image says it is. Its version is that of its tag.
 
+import { getOwn } from '../../runtime/std/index.js'
 import type { ShellFiles } from '../shell/index.js'
 
 type Distribution = 'alpine' | 'debian' | 'ubuntu'
@@ -18,7 +19,7 @@ const names: Readonly<Record<Distribution, string>> = { alpine: 'Alpine Linux', 
 export function osRelease(id: Distribution, image: string): ShellFiles {
   const tag = /:([^/@]+)(@|$)/.exec(image)?.[1] ?? ''
   const [code = ''] = tag.split('-')
-  const version = codeNames[code] ?? (/^\d[\d.]*/.exec(tag)?.[0] || newest[id])
+  const version = getOwn(codeNames, code) ?? (/^\d[\d.]*/.exec(tag)?.[0] || newest[id])
   const lines = { PRETTY_NAME: `${names[id]} ${version}`, NAME: names[id], VERSION_ID: version, ID: id }
   const text = Object.entries(lines).map(
     ([name, value]) => `${name}=${/\s/.test(value) || name !== 'ID' ? JSON.stringify(value) : value}\n`

@@ -2,6 +2,7 @@
 // `create` writes one into a Secret, `patch` tells webhook configurations whom to trust.
 
 import type { Flow } from '../../runtime/actor/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 import { Arguments } from './arguments.js'
 import { askApi, faultOf } from './own-account.js'
 import type { Image, Process, Running } from './program.js'
@@ -65,7 +66,7 @@ function* create(process: Process, flags: Arguments): Flow<string | undefined> {
 
 function* patch(process: Process, flags: Arguments): Flow<string | undefined> {
   const secret = yield* askApi(process, 'GET', `${secretsOf(flags)}/${flags.text('secret-name')}`)
-  const ca = (secret?.body as { readonly data?: Readonly<Record<string, string>> } | undefined)?.data?.[flags.text('ca-name', 'ca')]
+  const ca = getOwn((secret?.body as { readonly data?: Readonly<Record<string, string>> } | undefined)?.data, flags.text('ca-name', 'ca'))
   if (ca === undefined) return `no secret with '${flags.text('secret-name')}' in '${flags.text('namespace')}'`
   for (const kind of ['validating', 'mutating']) {
     if (flags.text(`patch-${kind}`, 'true') === 'false') continue

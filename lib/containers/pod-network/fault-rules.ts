@@ -5,6 +5,7 @@
 
 import type { Firewall, MovedListener } from '../../io/sockets/index.js'
 import type { LinkCondition } from '../../runtime/actor/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 import { lookUp, nftRange, Table } from './nft.js'
 import { policyRules } from './policy-rules.js'
 import { ownMark, podLinks } from './routes.js'
@@ -24,7 +25,7 @@ const chances = 1_000_000
 
 export function faultRules(network: FaultedNetwork): Table {
   const table = new Table()
-  const silent = network.silent.flatMap(machine => network.machines[machine] ?? [])
+  const silent = network.silent.flatMap(machine => getOwn(network.machines, machine) ?? [])
   const power = silent.length === 0 ? [] : ['saddr', 'daddr'].map(field => `ip ${field} { ${silent.join(', ')} } drop`)
   const links = linkRules(table, network)
   const crossing = (side: string): string[] => (links === undefined ? [] : [`${side} ${podLinks} ct mark != ${ownMark} jump ${links}`])
@@ -46,7 +47,7 @@ function linkRules(table: Table, { machines, links }: FaultedNetwork): string | 
   const bySource = new Map<string, string[]>()
   for (const [way, link] of links) {
     const [from = '', to = ''] = way.split('>')
-    const [source, destination] = [machines[from], machines[to]]
+    const [source, destination] = [getOwn(machines, from), getOwn(machines, to)]
     const rules = fateOf(link, links.get(`${to}>${from}`))
     if (source === undefined || destination === undefined || rules.length === 0) continue
     const ways = bySource.get(source) ?? []

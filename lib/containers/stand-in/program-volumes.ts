@@ -2,6 +2,7 @@
 
 import type { ContainerConfig, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
+import { setOwn } from '../../runtime/std/index.js'
 import type { ProgramImage } from '../program/index.js'
 import type { ShellProtocol } from '../shell/index.js'
 import { shellVolume } from './runs.js'
@@ -21,7 +22,7 @@ export function* programFolders(
     if (!isPlain(volume)) return refusal('it takes no hostPath, no device and no volume of a CSI driver')
     const folder = yield* ask(shell, timeoutMs, 'directoryOf', { volume: shellVolume(volume, false), confinesLinks: !trustPods })
     if (!folder.ok) return refusal(folder.error.detail)
-    folders[volume.name] = folder.value
+    setOwn(folders, volume.name, folder.value)
   }
   return folders
 }

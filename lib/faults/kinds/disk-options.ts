@@ -1,6 +1,7 @@
 // DiskOptions: what the faults of disks have in common. They hit what a member of the store keeps, and not the volumes of pods.
 
 import { type DiskCondition, machineOf } from '../../runtime/actor/index.js'
+import { getOwn, setOwn } from '../../runtime/std/index.js'
 import type { Conditions } from '../conditions.js'
 import type { Aimed } from '../kind.js'
 import type { PartInfo, Topology } from '../targets/topology.js'
@@ -23,7 +24,7 @@ export function diskRefusal({ hit }: Aimed, topology: Topology): string | undefi
 }
 
 export function imposeOnDisks({ disks }: Conditions, { hit }: Aimed, add: (earlier: DiskCondition) => DiskCondition): void {
-  for (const machine of hit.machines) disks[machine] = { ...disks[machine], ...add(disks[machine] ?? {}) }
+  for (const machine of hit.machines) setOwn(disks, machine, { ...getOwn(disks, machine), ...add(getOwn(disks, machine) ?? {}) })
 }
 
 export const diskOf = ({ hit }: Aimed): string => `the disk of ${namesOf(hit.machines)}`

@@ -1,5 +1,6 @@
 // drift: the clocks of a machine run too fast or too slowly, and with them all its timers and deadlines.
 
+import { getOwn, setOwn } from '../../runtime/std/index.js'
 import { clamped } from '../conditions.js'
 import { FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
@@ -17,7 +18,7 @@ export const drift: FaultKind<'drift', { readonly rate: number }> = {
   draws: { options: [0.2, 0.5, 2, 5].map(rate => ({ rate })) },
   impose({ clocks }, { fault: { rate }, hit }) {
     for (const machine of hit.machines)
-      clocks[machine] = { ...clocks[machine], rate: clamped((clocks[machine]?.rate ?? 1) * rate, rateMin, rateMax) }
+      setOwn(clocks, machine, { ...getOwn(clocks, machine), rate: clamped((getOwn(clocks, machine)?.rate ?? 1) * rate, rateMin, rateMax) })
   },
   done: aimed => `the clock of ${namesOf(aimed.hit.machines)} runs at ${aimed.fault.rate} times its speed ${untilOf(aimed)}`,
   sentence: ({ targets, rate }) => `You make the clock of ${targets[0]} run at ${rate} times its speed`

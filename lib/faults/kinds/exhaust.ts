@@ -1,6 +1,7 @@
 // exhaust: something else on a node takes what is left of a resource, and its kubelet has to deal with that.
 
 import type { StarvedResource } from '../../kubernetes/kubelet/index.js'
+import { getOwn, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
 import { linesOf, untilOf } from '../words.js'
 
@@ -12,7 +13,7 @@ export const exhaust: FaultKind<'exhaust'> = {
   options: {},
   impose({ exhausted }, { fault, hit }) {
     for (const machine of hit.machines)
-      exhausted[machine] = [...new Set([...(exhausted[machine] ?? []), fault.targets[1] as StarvedResource])]
+      setOwn(exhausted, machine, [...new Set([...(getOwn(exhausted, machine) ?? []), fault.targets[1] as StarvedResource])])
   },
   done(aimed) {
     const lines = aimed.hit.machines.map(machine => {

@@ -1,6 +1,6 @@
 // jump: the clocks of a machine leap forward, so that its timers and deadlines fall due at once. Its time of day stays ahead until it is healed.
 
-import { formatDuration } from '../../runtime/std/index.js'
+import { formatDuration, getOwn, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
 import { namesOf, untilOf } from '../words.js'
 import { offMsMax } from './clock-limits.js'
@@ -12,7 +12,8 @@ export const jump: FaultKind<'jump', { readonly byMs: number }> = {
   options: { byMs: { type: 'duration', flag: 'by', help: 'how far', min: 1, max: offMsMax, isRequired: true } },
   draws: { options: [500, 5_000, 20_000].map(byMs => ({ byMs })) },
   impose({ clocks }, { id, fault, hit }) {
-    for (const machine of hit.machines) clocks[machine] = { ...clocks[machine], jumps: { ...clocks[machine]?.jumps, [id]: fault.byMs } }
+    for (const machine of hit.machines)
+      setOwn(clocks, machine, { ...getOwn(clocks, machine), jumps: { ...getOwn(clocks, machine)?.jumps, [id]: fault.byMs } })
   },
   done: aimed =>
     `the clock of ${namesOf(aimed.hit.machines)} leapt by ${formatDuration(aimed.fault.byMs)}, and stays ahead ${untilOf(aimed)}`,

@@ -3,7 +3,7 @@
 // `hit.machines` has the nodes that are still ending their pods. When one is off, the injector moves it to `hit.parts` and `hit.held`.
 
 import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
-import { formatDuration, parseDuration } from '../../runtime/std/index.js'
+import { formatDuration, getOwn, parseDuration, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
 import { secondsOf } from '../kubelet-conditions.js'
 import { expected } from '../options.js'
@@ -36,7 +36,7 @@ export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly Shutdo
   holds: () => [],
   impose({ parts, shuttingDown }, { fault: { graces = gracesDefault }, hit }) {
     addEffect(parts, hit.held, 'isDown')
-    for (const machine of hit.machines) shuttingDown[machine] ??= graces
+    for (const machine of hit.machines) setOwn(shuttingDown, machine, getOwn(shuttingDown, machine) ?? graces)
   },
   done({ fault: { graces = gracesDefault, forMs }, hit }) {
     const lines = hit.machines.map(machine => {

@@ -1,6 +1,6 @@
 // skew: a machine shows the wrong time of day. Its timers keep their lengths, as those of a real machine do.
 
-import { formatDuration } from '../../runtime/std/index.js'
+import { formatDuration, getOwn, setOwn } from '../../runtime/std/index.js'
 import { clamped } from '../conditions.js'
 import { FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
@@ -22,7 +22,10 @@ export const skew: FaultKind<'skew', { readonly byMs: number }> = {
   draws: { options: [-300_000, -5_000, 5_000, 300_000].map(byMs => ({ byMs })) },
   impose({ clocks }, { fault, hit }) {
     for (const machine of hit.machines)
-      clocks[machine] = { ...clocks[machine], skewMs: clamped((clocks[machine]?.skewMs ?? 0) + fault.byMs, -offMsMax, offMsMax) }
+      setOwn(clocks, machine, {
+        ...getOwn(clocks, machine),
+        skewMs: clamped((getOwn(clocks, machine)?.skewMs ?? 0) + fault.byMs, -offMsMax, offMsMax)
+      })
   },
   done: aimed => `the clock of ${namesOf(aimed.hit.machines)} is ${offBy(aimed.fault.byMs)} ${untilOf(aimed)}`,
   sentence: ({ targets, byMs }) => `You set the clock of ${targets[0]} ${offBy(byMs)}`

@@ -2,6 +2,7 @@
 
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Client, World } from '../../runtime/sim/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 import { type Conditions, FaultError } from '../index.js'
 
 /** The part of a store member's protocol that is used here. */
@@ -13,7 +14,7 @@ interface Member {
 export function setDisks(world: World, client: Client, disks: Conditions['disks'], hasMember: (machine: string) => boolean): void {
   for (const { name, disk } of world.machines.values()) {
     const wasFull = disk.full
-    disk.setCondition(disks[name])
+    disk.setCondition(getOwn(disks, name))
     if (disk.full && !wasFull && hasMember(name)) client.tell(`${name}/store` as Ref<Member>, 'checkRoom')
   }
 }

@@ -1,6 +1,7 @@
 // HttpFields: header fields between text, as owners have them, and Node's HTTP/1.1, which knows them as bytes, a character for each.
 
 import type { IncomingMessage } from 'node:http'
+import { getOwn, setOwn } from '../../runtime/std/index.js'
 import type { HeaderFields, SentHeaders } from '../sockets/index.js'
 
 const decoded = (value: string): string => (/[\x80-\xff]/.test(value) ? Buffer.from(value, 'latin1').toString() : value)
@@ -11,7 +12,7 @@ export function fieldsOf(message: IncomingMessage, read: (bytes: string) => stri
   let count = 0
   for (const name in message.headers) {
     const value = message.headers[name]
-    if (value !== undefined && name !== '__proto__') headers[name] = read(Array.isArray(value) ? value.join(', ') : value)
+    if (value !== undefined) setOwn(headers, name, read(Array.isArray(value) ? value.join(', ') : value))
     count++
   }
   if (2 * count === message.rawHeaders.length) return { headers }
@@ -19,7 +20,8 @@ export function fieldsOf(message: IncomingMessage, read: (bytes: string) => stri
   for (const [name, lines = []] of Object.entries(message.headersDistinct)) {
     const values = lines.map(read)
     // Node keeps only the first of a field that may come once, and joins the crumbs of a cookie as one.
-    if (values.length > 1 && name !== 'cookie' && Object.hasOwn(headers, name) && headers[name] !== values[0]) repeated[name] = values
+    if (values.length > 1 && name !== 'cookie' && Object.hasOwn(headers, name) && getOwn(headers, name) !== values[0])
+      setOwn(repeated, name, values)
   }
   return { headers, repeated }
 }
@@ -32,7 +34,7 @@ export function encoded(headers: SentHeaders): Record<string, string | string[]>
   const bytes: Record<string, string | string[]> = {}
   for (const name in headers) {
     const value = headers[name] as SentHeaders[string]
-    bytes[name] = typeof value === 'string' ? bytesOf(value) : value.map(bytesOf)
+    setOwn(bytes, name, typeof value === 'string' ? bytesOf(value) : value.map(bytesOf))
   }
   return bytes
 }

@@ -2,6 +2,7 @@
 //
 // Guarantee: an evaluation ends. A device that cannot be asked is a fault, never a match.
 
+import { getOwn, setOwn } from '../../runtime/std/index.js'
 import { parseQuantity } from '../object/index.js'
 import { mapOf, type Type, types } from './checking/typing.js'
 import { type Compiled, compileExpression } from './compile.js'
@@ -35,7 +36,7 @@ const fields: Readonly<Record<string, Type>> = {
   attributes: mapOf(string, mapOf(string, dyn)),
   capacity: mapOf(string, mapOf(string, typeNames.Quantity as Type))
 }
-const deviceType: Type = { kind: 'object', name: 'kubernetes.DRADevice', parts: [], field: name => fields[name] }
+const deviceType: Type = { kind: 'object', name: 'kubernetes.DRADevice', parts: [], field: name => getOwn(fields, name) }
 
 // What the API lets a device have.
 const driverCharactersMax = 63
@@ -98,8 +99,9 @@ function byDomain<T>(driver: string, properties: Readonly<Record<string, T>>, re
   for (const [name, property] of Object.entries(properties)) {
     const at = name.indexOf('/')
     const domain = at < 0 ? driver : name.slice(0, at)
-    domains[domain] ??= {}
-    domains[domain][name.slice(at + 1)] = read(property)
+    const known = getOwn(domains, domain) ?? {}
+    setOwn(known, name.slice(at + 1), read(property))
+    setOwn(domains, domain, known)
   }
   return new Domains(entriesOf(Object.fromEntries(Object.entries(domains).map(([domain, known]) => [domain, dictionary(known)]))))
 }

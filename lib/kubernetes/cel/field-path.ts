@@ -1,6 +1,7 @@
 // Field path: where a rule says that its fault is, `.spec['a.b'].c`, below the place of the rule itself
 // (apiextensions, pkg/apiserver/schema/cel/validation.go).
 
+import { getOwn } from '../../runtime/std/index.js'
 import { type RuleSchema, valuesOf } from './schema/json-schema.js'
 
 const step = /^(?:\.([^.[\]]+)|\['((?:[^'\\]|\\['\\abfnrtv])*)'\])/
@@ -16,7 +17,7 @@ export function parseFieldPath(text: string, schema: RuleSchema): string | undef
     const name = found[1] ?? (found[2] ?? '').replace(/\\(.)/g, (_, letter: string) => controls[letter] ?? letter)
     const isField: boolean = at.properties !== undefined
     if (isField && !Object.hasOwn(at.properties ?? {}, name)) return undefined
-    at = isField ? at.properties?.[name] : valuesOf(at)
+    at = isField ? getOwn(at.properties, name) : valuesOf(at)
     if (at === undefined) return undefined
     path += isField ? `${path === '' ? '' : '.'}${name}` : `[${name}]`
     rest = rest.slice(found[0].length)

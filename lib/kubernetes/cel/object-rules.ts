@@ -2,6 +2,7 @@
 //
 // Rules are compiled when an object first has a value that they are about: a definition may have hundreds, and an object few of their parts.
 
+import { getOwn } from '../../runtime/std/index.js'
 import { deepEqual, type FieldError, field, isMap, writeJson } from '../object/index.js'
 import { compileRule, type Rule } from './rule.js'
 import { itemsOf, type RuleSchema, valuesOf } from './schema/json-schema.js'
@@ -129,7 +130,7 @@ class Visit {
   #items({ schema, items }: Node, value: readonly unknown[], { old, path, isUnchanged }: Visited): void {
     if (items === undefined) return
     const keys = schema['x-kubernetes-list-type'] === 'map' ? schema['x-kubernetes-list-map-keys'] : undefined
-    const identity = (item: unknown): string => writeJson((keys ?? []).map(key => (isMap(item) ? (item[key] ?? null) : null)))
+    const identity = (item: unknown): string => writeJson((keys ?? []).map(key => (isMap(item) ? (getOwn(item, key) ?? null) : null)))
     const before = new Map(keys === undefined || !Array.isArray(old) ? [] : old.map(item => [identity(item), item]))
     for (const [index, item] of value.entries()) {
       const was = before.size === 0 ? undefined : before.get(identity(item))

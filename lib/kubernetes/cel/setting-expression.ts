@@ -3,6 +3,7 @@
 //
 // Guarantee: an evaluation ends, and what goes wrong in it is a fault, never a user or a permission.
 
+import { getOwn } from '../../runtime/std/index.js'
 import { listOf, mapOf, type Type, types } from './checking/typing.js'
 import { compileExpression } from './compile.js'
 import { evaluationCostMax } from './limits.js'
@@ -16,7 +17,7 @@ const structure = (name: string, fields: Readonly<Record<string, Type>>): Type =
   kind: 'object',
   name: `kubernetes.${name}`,
   parts: [],
-  field: field => fields[field]
+  field: field => getOwn(fields, field)
 })
 
 const texts = listOf(string)

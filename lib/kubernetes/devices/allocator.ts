@@ -3,6 +3,7 @@
 // Guarantee: a device is given once, unless it is asked for with adminAccess. The search ends: after `stepsMax` devices were tried, it has
 // found nothing. Of several solutions it finds the first, in the order of pools, devices and alternatives.
 
+import { getOwn } from '../../runtime/std/index.js'
 import type { AllocatedDevice, DeviceAllocation, DeviceClass, DeviceRequest, ExactRequest, ResourceClaim } from '../kinds/index.js'
 import { semanticEqual } from '../object/index.js'
 import { AllocationFault } from './fault.js'
@@ -175,7 +176,7 @@ const keyOf = ({ metadata }: ResourceClaim): string => `${metadata.namespace}/${
 /** Names without a domain have the driver's. */
 function attributeOf({ device: { attributes = {} }, driver }: PoolDevice, name: string): unknown {
   const [domain, id = ''] = name.split('/')
-  return attributes[name] ?? (domain === driver ? attributes[id] : undefined)
+  return getOwn(attributes, name) ?? (domain === driver ? getOwn(attributes, id) : undefined)
 }
 
 const resultOf = ({ wanted, from: { driver, pool, device } }: Gift): AllocatedDevice => ({

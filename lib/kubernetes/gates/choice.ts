@@ -3,6 +3,7 @@
 // Nothing is taken and ignored. What upstream refuses and what would have no effect here are told apart: suites that start a kube-apiserver
 // pass flags on that they can do without.
 
+import { setOwn } from '../../runtime/std/index.js'
 import { alwaysOff, alwaysOn, lockedOff, lockedOn } from './fixed.js'
 import { defaultGates, type Gate, type GateName, gateNames, gates } from './gates.js'
 
@@ -87,7 +88,7 @@ export function switchesOf(text: string, unsaid?: 'true'): Switches {
     if (value === undefined) throw new Error(`missing bool value for ${name}`)
     if (!trues.includes(value) && !falses.includes(value))
       throw new Error(`invalid value of ${one}, err: strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`)
-    switches[name] = trues.includes(value)
+    setOwn(switches, name, trues.includes(value))
   }
   return switches
 }

@@ -1,6 +1,7 @@
 // Closed pod fields: what of a pod is dropped, wherever it is described, while its gate is closed and no schema can say so: a volume that is an
 // image goes with its mounts, and of restart policies those that only containers with rules of their own have (pkg/api/pod/util.go).
 
+import { getOwn } from '../../runtime/std/index.js'
 import type { Gates } from '../gates/index.js'
 import type { ApiObject } from '../object/index.js'
 import type { PodSpec } from './core/pod-spec.js'
@@ -20,7 +21,7 @@ const places: Readonly<Record<string, readonly string[]>> = {
 
 /** What drops them of the objects of a kind; undefined if it describes no pods. */
 export function closedPodFields(kind: string, gates: Gates): ((object: ApiObject) => void) | undefined {
-  const place = places[kind]
+  const place = getOwn(places, kind)
   if (place === undefined) return undefined
   const hasImages = gates.has('ImageVolume')
   const hasRules = gates.has('ContainerRestartRules')

@@ -3,7 +3,7 @@
 // Who reads it asks for each field by name, and gets a value that is right or the default. What is wrong, and what nobody asked for, is told
 // with its path: nothing is accepted and ignored.
 
-import { goDurationMs } from '../../runtime/std/index.js'
+import { getOwn, goDurationMs } from '../../runtime/std/index.js'
 import { isMap } from './meta.js'
 
 export interface WholeRange {
@@ -51,7 +51,7 @@ export class Fields {
   /** Undefined: it is not there, or null. */
   raw(name: string): unknown {
     this.#asked.add(name)
-    return this.#value[name] ?? undefined
+    return getOwn(this.#value, name) ?? undefined
   }
 
   whole(name: string, fallback: number, { min, max = int32Max }: WholeRange): number {

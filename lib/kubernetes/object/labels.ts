@@ -3,6 +3,7 @@
 // Both become a list of requirements, all of which must hold. No requirement selects everything; `nothing` selects nothing.
 // Faults are upstream's words (k8s.io/apimachinery/pkg/labels, apis/meta/v1/validation).
 
+import { getOwn } from '../../runtime/std/index.js'
 import type { LabelSelector, LabelSelectorRequirement } from './api-object.js'
 import { addFault, aggregateText, at, child, type FieldError, fieldErrorText, forbidden, invalid, required } from './field.js'
 import { labelValueFaults, qualifiedNameFaults } from './names.js'
@@ -65,7 +66,7 @@ export function formatLabelSelector(object: LabelSelector | undefined): string {
 export function selectorInGo(selector: LabelSelector | undefined): string {
   if (selector === undefined) return 'nil'
   const { matchLabels = {}, matchExpressions = [] } = selector
-  const labels = Object.keys(matchLabels).sort().map(key => `${key}: ${matchLabels[key]},`) // biome-ignore format: one thought
+  const labels = Object.keys(matchLabels).sort().map(key => `${key}: ${getOwn(matchLabels, key)},`) // biome-ignore format: one thought
   const expressions = matchExpressions.map(
     ({ key, operator, values = [] }) => `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`
   )
@@ -131,7 +132,7 @@ function validateExpression(expression: LabelSelectorRequirement, path: string):
 }
 
 function holds({ key, operator, values }: LabelRequirement, labels: Readonly<Record<string, string>> | undefined): boolean {
-  const value = labels !== undefined && Object.hasOwn(labels, key) ? labels[key] : undefined
+  const value = getOwn(labels, key)
   switch (operator) {
     case '=':
     case '==':

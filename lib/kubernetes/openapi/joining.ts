@@ -1,5 +1,6 @@
 // Joining: what another server says of its paths, as a part of our document of version 2 (kube-openapi, pkg/aggregator).
 
+import { getOwn } from '../../runtime/std/index.js'
 import type { Json } from './model.js'
 
 const definition = '#/definitions/'
@@ -22,14 +23,14 @@ export function partOfOther(ours: Json, other: Json, prefix: string): Part {
         ? definition + (names.get(text.slice(definition.length)) ?? text.slice(definition.length))
         : text
     )
-  const added = [...names].filter(([, own]) => ours[own] === undefined).map(([name, own]) => [own, renamed(theirs[name])])
+  const added = [...names].filter(([, own]) => getOwn(ours, own) === undefined).map(([name, own]) => [own, renamed(getOwn(theirs, name))])
   return { paths: renamed(Object.fromEntries(paths)) as Json, definitions: Object.fromEntries(added) }
 }
 
 function nameFor(name: string, meaning: unknown, taken: Json): string {
   const text = JSON.stringify(meaning)
   let own = name
-  for (let number = 2; taken[own] !== undefined && JSON.stringify(taken[own]) !== text; number++) own = `${name}_v${number}`
+  for (let number = 2; getOwn(taken, own) !== undefined && JSON.stringify(getOwn(taken, own)) !== text; number++) own = `${name}_v${number}`
   return own
 }
 
@@ -39,7 +40,7 @@ function spokenOf(value: unknown, definitions: Json): ReadonlySet<string> {
   const wanted = [value]
   for (let one = wanted.pop(); one !== undefined; one = wanted.pop()) {
     for (const [, name = ''] of JSON.stringify(one).matchAll(/"\$ref":"#\/definitions\/([^"]+)"/g)) {
-      if (found.has(name) || definitions[name] === undefined) continue
+      if (found.has(name) || getOwn(definitions, name) === undefined) continue
       found.add(name)
       wanted.push(definitions[name])
     }

@@ -3,6 +3,7 @@
 // They are bound once the volume's `claimRef` names the claim with its uid, the claim's `volumeName` names the volume, and the claim is
 // annotated as completed. Whoever writes first, the binder completes.
 
+import { getOwn } from '../../runtime/std/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../kinds/index.js'
 
 export const annotations = {
@@ -34,7 +35,7 @@ export const isDelayed = (storage: StorageClass | undefined): boolean => storage
 /** The class of claims that name none: of several the newest, then the first by name. */
 export function markedDefault(classes: Iterable<StorageClass>): StorageClass | undefined {
   const made = ({ metadata }: StorageClass): string => metadata.creationTimestamp ?? ''
-  const marked = [...classes].filter(({ metadata }) => defaultAnnotations.some(name => metadata.annotations?.[name] === 'true'))
+  const marked = [...classes].filter(({ metadata }) => defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true'))
   return marked.sort((a, b) =>
     made(a) === made(b) ? ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1) : made(a) < made(b) ? 1 : -1
   )[0]

@@ -3,6 +3,7 @@
 // Entries of lists are told apart by what names them, as Kubernetes merges them; what changes with every beat of a heart is left out.
 
 import { isMap } from '../../kubernetes/object/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 
 export interface Difference {
   readonly path: string
@@ -48,7 +49,7 @@ function compareFields(path: string, before: Fields, after: Fields, found: Diffe
   for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
     // Its reason says it shorter.
     if (isCondition && name === 'message' && before.reason !== after.reason) continue
-    if (!beats.has(name)) compare(path === '' ? name : `${path}.${name}`, before[name], after[name], found, depth + 1)
+    if (!beats.has(name)) compare(path === '' ? name : `${path}.${name}`, getOwn(before, name), getOwn(after, name), found, depth + 1)
   }
 }
 

@@ -1,5 +1,6 @@
 // News: what one write changed of an object, in a few words. Empty: nothing that one would tell.
 
+import { getOwn } from '../../runtime/std/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
 
 type News = (before: TracedObject | undefined, after: TracedObject) => string
@@ -34,4 +35,4 @@ const kinds: Readonly<Record<string, News>> = {
   ReplicaSet: replicasOf('readyReplicas')
 }
 
-export const newsOf: News = (before, after) => kinds[after.kind]?.(before, after) ?? ''
+export const newsOf: News = (before, after) => getOwn(kinds, after.kind)?.(before, after) ?? ''

@@ -1,5 +1,6 @@
 // Own actors: those of a user's system (`kabuki/actors`). The page knows nothing of them but what they show and log, so it tells that.
 
+import { getOwn } from '../../runtime/std/index.js'
 import type { ActorRecord, NoteRecord, TraceRecord, VerdictRecord } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { machineOf, spoken } from './naming.js'
@@ -26,7 +27,7 @@ export const remarksOfNote = ({ atUs, address, event, fields }: NoteRecord): Rem
 
 /** Numbers mostly count, and change too often to be told. The stage has them. */
 export function remarksOfFacts({ atUs, address, facts }: ActorRecord, before: ActorRecord | undefined): Remark[] {
-  const isNew = ([name, value]: [string, unknown]): boolean => typeof value !== 'number' && value !== before?.facts[name]
+  const isNew = ([name, value]: [string, unknown]): boolean => typeof value !== 'number' && value !== getOwn(before?.facts, name)
   if (!Object.entries(facts).some(isNew)) return []
   return [{ what: 'remark', atUs, address, text: `${spoken(address)} shows ${factsInWords(facts)}`, isLogged: false }]
 }

@@ -1,6 +1,7 @@
 // Portrait: what an object is, in a few lines that a person reads; what is left out stands in its YAML.
 
 import { formatLabelSelector, formatSelector, parseTime, selectorOfMap } from '../../kubernetes/object/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 import type { ClockRecord, ObjectRecord, TracedObject } from '../../runtime/trace/index.js'
 import { type Difference, differences } from './differences.js'
 
@@ -23,7 +24,7 @@ const traitsMax = 24
 const textLengthMax = 160
 
 export function traitsOf(object: TracedObject): Trait[] {
-  const traits = (byKind[object.kind] ?? anything)(object)
+  const traits = (getOwn(byKind, object.kind) ?? anything)(object)
   const { labels } = object.metadata as { readonly labels?: Record<string, string> }
   const own =
     labels === undefined

@@ -5,6 +5,7 @@
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import { defaultSchedulerName, type Explanation, eventHandlers, explain, podInfo, Scheduler } from '../../kubernetes/scheduler/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 import type { ObjectRecord, TracedObject } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { counted, listed } from './naming.js'
@@ -190,7 +191,7 @@ function pictured({ plugins, feasible, totals }: Explanation, chosen: string): P
         points: points.get(node)
       }))
       const decides = cells.some(({ passes, points: given }) => passes !== cells[0]?.passes || given !== cells[0]?.points)
-      return { name, asks: questions[name] ?? '', cells, decides }
+      return { name, asks: getOwn(questions, name) ?? '', cells, decides }
     })
   return { candidates, rows, others: othersOf(order.slice(candidatesMax), plugins) }
 }

@@ -3,6 +3,7 @@
 // Guarantee: it can name no file but those that came with it, and it runs no command.
 
 import { isMap } from '../../kubernetes/object/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 import { type Experiment, ExperimentError } from './experiment.js'
 import { readExperiment } from './reader.js'
 import type { Check, Report } from './report.js'
@@ -34,7 +35,7 @@ export function readGiven(given: unknown): Experiment {
   if (typeof file !== 'string' || file.length > fileLengthMax || typeof text !== 'string' || !isMap(files))
     throw new ExperimentError('an experiment comes as `text`, perhaps with the name of its `file` and the texts of its `files`')
   const experiment = readExperiment(file, text, name => {
-    const found = files[name]
+    const found = getOwn(files, name)
     if (typeof found === 'string') return found
     throw new Error(`the page reads no files: write the objects of ${name} in place, or use \`kabuki chaos run\``)
   })

@@ -3,7 +3,7 @@
 // A uid or an address becomes the key of its object, and says whether that object still exists. So a stale owner or address still shows.
 
 import { type ApiObject, isMap, nameAlphabet } from '../../kubernetes/object/index.js'
-import { decodeBase64, utf8Text } from '../../runtime/std/index.js'
+import { decodeBase64, getOwn, utf8Text } from '../../runtime/std/index.js'
 import { words, wordsFilling } from './patterns.js'
 
 /** Random names that an operator makes itself, each as `Kind name`. */
@@ -97,7 +97,7 @@ export class Names {
     // The pods of a StatefulSet have a `generateName` too, and yet a name of their own.
     if (generateName && generatedEnd.test(name.slice(Math.min(generateName.length, generatedPrefixMax))))
       this.#words.set(lastWord(name), `${lastWord(name).slice(0, -5)}*`)
-    for (const label of hashLabels) if (labels?.[label]) this.#words.set(lastWord(labels[label]), '*')
+    for (const hash of hashLabels.map(label => getOwn(labels, label))) if (hash) this.#words.set(lastWord(hash), '*')
     if (object.apiVersion !== 'v1') return
     const { spec, status, data } = object as Addressed
     const own = [...(spec?.clusterIPs ?? []), ...[...(status?.podIPs ?? []), ...(status?.loadBalancer?.ingress ?? [])].map(({ ip }) => ip)]

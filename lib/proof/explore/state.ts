@@ -4,7 +4,7 @@
 // out, since it says nothing new and depends on the order of events.
 
 import { type ApiObject, controllerOf, isCustom, isMap } from '../../kubernetes/object/index.js'
-import { addTo, binaryOfBase64 } from '../../runtime/std/index.js'
+import { addTo, binaryOfBase64, getOwn } from '../../runtime/std/index.js'
 import type { Names } from './names.js'
 
 /** By key, as `Secret default/web`. */
@@ -101,7 +101,7 @@ export function fieldsOf(object: ApiObject, plain: (text: string) => string): Fi
 
 function flattened(object: ApiObject, plain: (text: string) => string): Field[] {
   const isBuiltIn = !object.apiVersion.includes('.')
-  const ofKind = isBuiltIn ? ofBuiltInKinds[object.kind] : undefined
+  const ofKind = isBuiltIn ? getOwn(ofBuiltInKinds, object.kind) : undefined
   const leftOut = ofKind === undefined ? bookkeeping : [...bookkeeping, ofKind]
   const scalar = (value: unknown, path: string): string => {
     if (assigned.test(path)) return '<set>'

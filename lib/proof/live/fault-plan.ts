@@ -7,7 +7,7 @@
 
 import { catalogue, type Fault, type FaultKind, type FaultName, formatFault, kindOf, optionsOf } from '../../faults/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
-import { integerBelow, type Random, seededRandom } from '../../runtime/std/index.js'
+import { getOwn, integerBelow, type Random, seededRandom } from '../../runtime/std/index.js'
 
 export interface LiveFault {
   /** Since the plan began. */
@@ -92,11 +92,12 @@ const controllers = [
 ]
 
 /** Whether data may be lost for good by the fault of that name. */
-export const isDestructive = (name: string): boolean => variants[name] !== undefined && kindOf(variants[name]).draws?.destroys === true
+export const isDestructive = (name: string): boolean =>
+  getOwn(variants, name) !== undefined && kindOf(variants[name] as Variant).draws?.destroys === true
 
 /** Whether the cluster has something that the fault of that name may hit. */
 export const isDrawable = (name: string, targets: LiveTargets): boolean =>
-  variants[name] === undefined || machinesFor(kindOf(variants[name]), targets).length > 0
+  getOwn(variants, name) === undefined || machinesFor(kindOf(variants[name] as Variant), targets).length > 0
 
 /** In the order of time. `kinds` are drawable. `scale`: of the cluster's clock. */
 export function planLiveFaults(
@@ -116,7 +117,11 @@ export function planLiveFaults(
     active = active.filter(({ untilMs }) => untilMs >= atMs)
     const kind = pick(random, kinds)
     const lasts = between(random, random() < longShare ? longMs : lastsMs)
-    const drawn = { atMs, kind, ...(kind in variants ? drawFault(random, kind, targets, lasts) : drawClock(random, kind, scale, lasts)) }
+    const drawn = {
+      atMs,
+      kind,
+      ...(Object.hasOwn(variants, kind) ? drawFault(random, kind, targets, lasts) : drawClock(random, kind, scale, lasts))
+    }
     const places = placesOf(drawn, targets)
     if (active.length >= activeMax || active.some(other => other.places.some(place => places.includes(place)))) continue
     plan.push(drawn)

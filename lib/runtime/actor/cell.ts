@@ -5,6 +5,7 @@
 // timers, and what a turn wants done is in `effects`, in order, for the dispatcher to perform and clear.
 
 import type { Random } from '../std/index.js'
+import { getOwn } from '../std/index.js'
 import { Asks } from './asks.js'
 import { cellContext } from './context.js'
 import type { Clock, Delay, Details, Failure, Flow, Later, Sink } from './contract.js'
@@ -174,7 +175,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     const mark = this.effects.length
     try {
       this.request = envelope
-      const handler = this.actor.on[envelope.type]
+      const handler = getOwn(this.actor.on, envelope.type)
       if (handler === undefined)
         this.#answer(envelope, new Refusal('unknown message', `${this.actor.name} does not accept ${envelope.type}`))
       else if (envelope.kind === 'open') this.#open(envelope, handler)

@@ -3,6 +3,7 @@
 // Timers stay on the host's clocks, so machines that share a thread may differ, and an actor whose machine never had a fault pays nothing.
 // Guarantee: the real clock never runs back. The time of day does, as a real one that is set; timers keep their lengths then.
 
+import { getOwn } from '../std/index.js'
 import type { Cell } from './cell.js'
 import { machineOf } from './envelope.js'
 import type { Alarms, Member } from './member.js'
@@ -35,7 +36,7 @@ export function clockSettingsOf(clocks: Readonly<Record<string, ClockCondition>>
     if (rate === clock.rate) return { ...clock, sinceMs, gainedMs }
     return { ...clock, sinceMs: clusterMs, gainedMs: gainedMs + (clusterMs - sinceMs) * (rate - 1) }
   }
-  return Object.fromEntries(Object.entries(clocks).map(([machine, clock]) => [machine, settingOf(clock, before[machine])]))
+  return Object.fromEntries(Object.entries(clocks).map(([machine, clock]) => [machine, settingOf(clock, getOwn(before, machine))]))
 }
 
 const right: ClockSetting = { sinceMs: 0 }
@@ -118,7 +119,7 @@ export class MachineClocks {
   set(settings: ClockSettings): void {
     this.#agree = Object.keys(settings).length === 0
     for (const machine of Object.keys(settings)) if (!this.#clocks.has(machine)) this.#clocks.set(machine, new MachineClock(this.#host))
-    const leapsMs = new Map([...this.#clocks].map(([machine, clock]) => [clock, clock.set(settings[machine] ?? right)]))
+    const leapsMs = new Map([...this.#clocks].map(([machine, clock]) => [clock, clock.set(getOwn(settings, machine) ?? right)]))
     for (const member of this.#members.values()) {
       const { cell } = member
       cell.clocksAgree = this.#agree

@@ -31,6 +31,7 @@ export {
 } from './ip.js'
 export { counted, fitted, folded, listed } from './lines.js'
 export { addTo, firstPlace } from './lists.js'
+export { getOwn, setOwn } from './own-keys.js'
 export { isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHead } from './packed.js'
 export { printable, printableLine } from './printable.js'
 export { forkSeed, integerBelow, type Random, seededRandom } from './random.js'

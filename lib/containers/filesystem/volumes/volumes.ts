@@ -3,6 +3,7 @@
 
 import * as fs from 'node:fs'
 import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import { LastingDirectory, type VolumeFolders } from '../../directories/index.js'
 import type { ProvidedPlace, ShellVolume } from '../../shell/index.js'
 import { confineLinks, confinementOf } from '../confined-links.js'
@@ -249,18 +250,14 @@ const kindOf = (node: Inode | undefined): Inode['kind'] | Special | undefined =>
 
 // Content ------------------------------------------------------------------------------------------------
 
-/** A key of a ConfigMap may be `constructor`. */
-const ownOf = (byPath: Readonly<Record<string, number>>, path: string): number | undefined =>
-  Object.hasOwn(byPath, path) ? byPath[path] : undefined
-
 function refill(tree: FileTree, { files, modes = {}, owners = {}, isProjected = false }: ShellVolume): void {
   const write = (into: DirectoryNode): void => {
     for (const [path, content] of Object.entries(files)) {
       if (path.endsWith('/')) {
-        enterAt(tree, into, path, tree.newDirectory(root, ownOf(modes, path) ?? 0o755))
+        enterAt(tree, into, path, tree.newDirectory(root, getOwn(modes, path) ?? 0o755))
         continue
       }
-      const file = tree.newFile({ uid: ownOf(owners, path) ?? 0, gid: 0 }, ownOf(modes, path) ?? 0o644)
+      const file = tree.newFile({ uid: getOwn(owners, path) ?? 0, gid: 0 }, getOwn(modes, path) ?? 0o644)
       tree.write(file, typeof content === 'string' ? encoder.encode(content) : content, path)
       enterAt(tree, into, path, file)
     }

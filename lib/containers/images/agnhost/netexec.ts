@@ -3,7 +3,7 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import { fieldValues, type SocketAddress } from '../../../io/sockets/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { joinHostPort, utf8Text } from '../../../runtime/std/index.js'
+import { getOwn, joinHostPort, utf8Text } from '../../../runtime/std/index.js'
 import { Arguments, durationMs } from '../arguments.js'
 import type { Answer, Heard, Process, Running } from '../program.js'
 import { json, parametersOf, redirect, text } from '../web/answers.js'
@@ -92,7 +92,7 @@ function handle(server: Server, request: HttpRequest): Answer | Flow<Answer> {
       return text(200, String(server.httpPort))
     case '/header':
       if (parameters.key === undefined) return text(200, JSON.stringify(headersOf(request)))
-      return text(200, request.headers[parameters.key.toLowerCase()] ?? '')
+      return text(200, getOwn(request.headers, parameters.key.toLowerCase()) ?? '')
     case '/echo':
       return text(Number(parameters.code ?? 200), parameters.msg ?? '')
     case '/healthz':

@@ -1,7 +1,7 @@
 // Servers of agnhost that visit each other: whether the pods of a service reach one another, and by which address.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { joinHostPort, splitHostPort } from '../../../runtime/std/index.js'
+import { getOwn, joinHostPort, setOwn, splitHostPort } from '../../../runtime/std/index.js'
 import { Arguments } from '../arguments.js'
 import type { Answer, Process, Running } from '../program.js'
 import { answering, json, parametersOf, text } from '../web/answers.js'
@@ -58,7 +58,7 @@ function* endLater(process: Process, delayMs: number): Flow<void> {
 function written(meeting: Meeting, body: string): Answer {
   const { Source = '' } = (body.startsWith('{') ? JSON.parse(body) : {}) as { Source?: string }
   if (Source === '') meeting.Errors.push(`${meeting.Hostname}: Got request with no source`)
-  else meeting.Received[Source] = (meeting.Received[Source] ?? 0) + 1
+  else setOwn(meeting.Received, Source, (getOwn(meeting.Received, Source) ?? 0) + 1)
   return json({ Hostname: meeting.Hostname })
 }
 
@@ -81,7 +81,7 @@ function* visit(process: Process, meeting: Meeting, name: string, port: number):
       if (answer?.status !== 200) log(`Warning: unable to contact the endpoint "http://${joinHostPort(host, port)}"`)
       else {
         const { Hostname } = JSON.parse(decoder.decode(answer.body)) as { Hostname: string }
-        meeting.Sent[Hostname] = (meeting.Sent[Hostname] ?? 0) + 1
+        setOwn(meeting.Sent, Hostname, (getOwn(meeting.Sent, Hostname) ?? 0) + 1)
       }
     }
     yield* sleep('cluster', roundMs)

@@ -4,6 +4,7 @@
 
 import type { CertificateFacts, CertificateName, CertificateSubject, IssuedCertificate, IssueOrder } from '../../../io/crypto/index.js'
 import { type Condition, formatTime } from '../../../kubernetes/object/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import { durationMs } from '../arguments.js'
 import type { OwnMeta } from '../own-objects.js'
 
@@ -214,7 +215,7 @@ const csv = (values: readonly string[]): string =>
 
 /** Whether a Secret has all that is to be applied. */
 export function has(secret: TlsSecret, wanted: ReturnType<typeof secretOf>): boolean {
-  const holds = (found: Texts = {}, asked: Texts): boolean => Object.entries(asked).every(([key, text]) => found[key] === text)
+  const holds = (found: Texts = {}, asked: Texts): boolean => Object.entries(asked).every(([key, text]) => getOwn(found, key) === text)
   const { metadata, data } = secret
   return (
     holds(data, wanted.data) && holds(metadata.annotations, wanted.metadata.annotations) && holds(metadata.labels, wanted.metadata.labels)

@@ -1,6 +1,7 @@
 // Ingresses: the Certificates that an Ingress asks for by its annotations, one for each Secret that its `tls` names. Pure. As cert-manager's
 // pkg/controller/certificate-shim.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { OwnMeta } from '../own-objects.js'
 import type { Certificate } from './certificates.js'
 
@@ -21,7 +22,7 @@ const isAddress = (host: string): boolean => /^\d+(\.\d+){3}$/.test(host) || hos
 
 /** Undefined: it asks for none. */
 export function certificatesFor({ metadata, spec }: Ingress): readonly Certificate[] | undefined {
-  const said = (name: string): string | undefined => metadata.annotations?.[prefix + name]
+  const said = (name: string): string | undefined => getOwn(metadata.annotations, prefix + name)
   const [own, shared] = [said('issuer'), said('cluster-issuer')]
   // cert-manager takes both for a mistake.
   if ((own === undefined) === (shared === undefined)) return undefined

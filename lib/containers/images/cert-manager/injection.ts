@@ -2,6 +2,7 @@
 // As cert-manager's pkg/controller/cainjector.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import { askApi, faultOf } from '../own-account.js'
 import { type OwnMeta, OwnObjects, pathOf } from '../own-objects.js'
 import type { Process } from '../program.js'
@@ -64,7 +65,7 @@ export class Injector {
     let isWell = true
     for (const list of targets)
       for (const meta of this.#objects.all(list)) {
-        if (meta.deletionTimestamp !== undefined || !wishes.some(wish => meta.annotations?.[wish] !== undefined)) continue
+        if (meta.deletionTimestamp !== undefined || !wishes.some(wish => getOwn(meta.annotations, wish) !== undefined)) continue
         const caBundle = yield* this.#authorityFor(meta.annotations ?? {})
         if (caBundle !== undefined && !(yield* this.#inject(list, meta, caBundle))) isWell = false
       }
@@ -84,7 +85,7 @@ export class Injector {
 
   /** Undefined: there is none yet, or it may not be used. */
   *#authorityFor(annotations: Readonly<Record<string, string>>): Flow<string | undefined> {
-    const [fromCertificate, fromSecret, fromCluster] = wishes.map(wish => annotations[wish])
+    const [fromCertificate, fromSecret, fromCluster] = wishes.map(wish => getOwn(annotations, wish))
     if (fromCertificate !== undefined) {
       const [namespace = '', name = ''] = fromCertificate.split('/')
       const certificate = yield* this.#objects.read<Certificate>(certificates, { namespace, name })

@@ -3,6 +3,7 @@
 
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Answer, Certificate, Image, Process, Running } from '../program.js'
 import { accessLine } from '../web/welcome.js'
 import { type Configuration, configurationOf } from './configuration.js'
@@ -46,7 +47,7 @@ function begin(process: Process): Running | Flow<Running> {
     return {}
   }
   const after = (name: string): string | undefined => (options.includes(name) ? options[options.indexOf(name) + 1] : undefined)
-  const signal = signals[after('-s') ?? '']
+  const signal = getOwn(signals, after('-s') ?? '')
   if (options.includes('-v') || options.includes('-V')) process.err(`nginx version: nginx/${versionOf(process.image)}`)
   else if (signal !== undefined) process.signal(signal)
   else return start(process, { file: after('-c') ?? mainFile, globals: after('-g') ?? '', isTest: options.includes('-t'), isEntry })

@@ -2,7 +2,7 @@
 
 import { endToEnd } from '../../../io/sockets/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
-import { splitHostPort } from '../../../runtime/std/index.js'
+import { setOwn, splitHostPort } from '../../../runtime/std/index.js'
 import type { Answer } from '../program.js'
 import type { Configuration, Location } from './configuration.js'
 import { expand, type Visit } from './variables.js'
@@ -39,7 +39,7 @@ export function* pass(
   for (const { name, value } of location.scope.proxyHeaders) {
     const text = expand(value, visit, groups)
     if (text === '') delete headers[name]
-    else if (name !== 'connection' && name !== 'upgrade') headers[name] = text
+    else if (name !== 'connection' && name !== 'upgrade') setOwn(headers, name, text)
   }
   const isAsItIs = to.uri === '' || location.pattern !== undefined || visit.isRewritten
   const path = isAsItIs ? request.path : to.uri + request.path.slice(location.path.length)

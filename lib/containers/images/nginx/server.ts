@@ -3,6 +3,7 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
+import { getOwn, setOwn } from '../../../runtime/std/index.js'
 import type { Answer, Process } from '../program.js'
 import { endingOf } from '../web/mime.js'
 import { queryOf, requestPath } from '../web/request-path.js'
@@ -245,7 +246,7 @@ function dressed(answer: Answer, scope: Scope, version: string, visit: Visit): A
     const text = expand(value, visit)
     if (text === '' || !(always || isKept)) continue
     const key = name.toLowerCase()
-    headers[key] = Object.hasOwn(headers, key) ? [headers[key] ?? [], text].flat() : text // It adds a field, and replaces none.
+    setOwn(headers, key, Object.hasOwn(headers, key) ? [getOwn(headers, key) ?? [], text].flat() : text) // It adds a field, and replaces none.
   }
   return { ...answer, headers }
 }

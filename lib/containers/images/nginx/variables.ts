@@ -2,6 +2,7 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { formatTime } from '../../../kubernetes/object/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Process } from '../program.js'
 import { queryOf } from '../web/request-path.js'
 import { resultOf, type VariableMap } from './maps.js'
@@ -57,7 +58,7 @@ export const hostOf = ({ headers }: HttpRequest): string => (headers.host ?? '')
 export function checkVariables(text: string, at: string, own: ReadonlySet<string>): void {
   for (const [, braced, bare] of text.matchAll(variable)) {
     const name = braced ?? bare ?? ''
-    if (!(name in values) && !own.has(name) && !/^(http_|arg_|\d$)/.test(name)) throw emergency(`unknown "${name}" variable`, at)
+    if (!Object.hasOwn(values, name) && !own.has(name) && !/^(http_|arg_|\d$)/.test(name)) throw emergency(`unknown "${name}" variable`, at)
   }
 }
 
@@ -66,11 +67,11 @@ export function expand(text: string, visit: Visit, groups: readonly (string | un
   return text.replace(variable, (_, braced: string | undefined, bare: string | undefined) => {
     const name = braced ?? bare ?? ''
     if (/^\d$/.test(name)) return groups[Number(name) - 1] ?? ''
-    if (name.startsWith('http_')) return visit.request.headers[name.slice('http_'.length).replaceAll('_', '-')] ?? ''
+    if (name.startsWith('http_')) return getOwn(visit.request.headers, name.slice('http_'.length).replaceAll('_', '-')) ?? ''
     if (name.startsWith('arg_')) return argumentOf(visit.request, name.slice('arg_'.length))
     const map = visit.maps.get(name)
     if (map !== undefined) return expand(resultOf(map, expand(map.source, visit)), visit)
-    return visit.own.get(name) ?? values[name]?.(visit) ?? ''
+    return visit.own.get(name) ?? getOwn(values, name)?.(visit) ?? ''
   })
 }
 

@@ -1,6 +1,6 @@
 // Answers: what small HTTP servers have in common: text, a query, an end when they are told to.
 
-import { percentDecoded } from '../../../runtime/std/index.js'
+import { percentDecoded, setOwn } from '../../../runtime/std/index.js'
 import type { Answer, Process, Running } from '../program.js'
 import { escapeHtml } from './welcome.js'
 
@@ -39,7 +39,7 @@ export function parametersOf(path: string): Readonly<Record<string, string>> {
   for (const pair of query.split('&')) {
     const at = pair.includes('=') ? pair.indexOf('=') : pair.length
     const name = plain(pair.slice(0, at))
-    if (name !== '' && !Object.hasOwn(found, name)) found[name] = plain(pair.slice(at + 1))
+    if (name !== '' && !Object.hasOwn(found, name)) setOwn(found, name, plain(pair.slice(at + 1)))
   }
   return found
 }

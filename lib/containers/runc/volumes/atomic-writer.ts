@@ -10,6 +10,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import { unless } from '../../directories/index.js'
 
 export type Content = Pick<VolumeFiles, 'files' | 'modes' | 'owners' | 'group' | 'rootMode'>
@@ -51,8 +52,8 @@ function fill(top: string, { files, modes = {}, owners = {}, group }: Content): 
     for (let depth = 1; depth < parts.length; depth++) makeDirectory(path.join(top, ...parts.slice(0, depth)), 0o755, group)
     const file = path.join(top, name)
     fs.writeFileSync(file, bytes)
-    fs.chownSync(file, ownOf(owners, name) ?? -1, group ?? -1)
-    fs.chmodSync(file, (ownOf(modes, name) ?? 0o644) | (group === undefined ? 0 : groupReads))
+    fs.chownSync(file, getOwn(owners, name) ?? -1, group ?? -1)
+    fs.chmodSync(file, (getOwn(modes, name) ?? 0o644) | (group === undefined ? 0 : groupReads))
   }
 }
 
@@ -61,7 +62,3 @@ function makeDirectory(at: string, mode: number, group: number | undefined): voi
   fs.chownSync(at, -1, group ?? -1)
   fs.chmodSync(at, mode | (group === undefined ? 0 : groupEnters))
 }
-
-/** A key of a ConfigMap may be `constructor`. */
-const ownOf = (byPath: Readonly<Record<string, number>>, name: string): number | undefined =>
-  Object.hasOwn(byPath, name) ? byPath[name] : undefined

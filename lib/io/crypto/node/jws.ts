@@ -1,6 +1,7 @@
 // JWS: signs texts and checks signatures as JSON Web Signatures have them (RFC 7518), with keys in PEM or JSON Web Keys.
 
 import { constants, createHash, createPrivateKey, createPublicKey, type JsonWebKey, type KeyObject, sign, verify } from 'node:crypto'
+import { getOwn } from '../../../runtime/std/index.js'
 import type { PublicKey, SignedOrder } from '../index.js'
 
 export const signatureOf = (keyPem: string, text: string): string =>
@@ -14,7 +15,7 @@ export function isSigned(keyPem: string, text: string, signature: string): boole
 export function publicKeyOf(keyPem: string): PublicKey {
   const key = keysOf(keyPem).open
   const jwk = key.export({ format: 'jwk' }) as Record<string, string>
-  const algorithm = algorithms[jwk.crv ?? jwk.kty ?? '']
+  const algorithm = getOwn(algorithms, jwk.crv ?? jwk.kty ?? '')
   if (algorithm === undefined) throw new Error('it is neither of RSA nor on P-256')
   const der = key.export({ type: 'spki', format: 'der' })
   return { id: createHash('sha256').update(der).digest('base64url'), algorithm, jwk }

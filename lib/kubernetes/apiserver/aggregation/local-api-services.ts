@@ -1,6 +1,7 @@
 // Local APIServices: one for each version of a group that this server itself serves, as kube-aggregator's autoregistration makes them. Their
 // priorities order the groups for clients (pkg/controlplane/apiserver/aggregator.go).
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { ApiService } from '../../kinds/index.js'
 
 export const managed = 'kube-aggregator.kubernetes.io/automanaged'
@@ -50,11 +51,11 @@ export interface Order {
 export function orderOf(group: string, version: string, isCustom: boolean): Order {
   if (isCustom) return { group: customPriority, version: customVersionPriority }
   const name = group === '' ? version : `${group}/${version}`
-  return { group: priorities[group] ?? customPriority, version: versionPriorities[name] ?? versionPriority }
+  return { group: getOwn(priorities, group) ?? customPriority, version: getOwn(versionPriorities, name) ?? versionPriority }
 }
 
 /** Others, such as metrics.k8s.io, come with a server of their own: who installs that makes their APIService. */
-export const hasLocalService = (group: string): boolean => priorities[group] !== undefined
+export const hasLocalService = (group: string): boolean => getOwn(priorities, group) !== undefined
 
 export function localService(group: string, version: string, isCustom: boolean, now: string): ApiService {
   const order = orderOf(group, version, isCustom)

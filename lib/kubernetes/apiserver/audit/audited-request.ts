@@ -3,6 +3,7 @@
 //
 // Whoever serves the request notes what he knows; only what its level wants is kept. `over` may be said any number of times.
 
+import { setOwn } from '../../../runtime/std/index.js'
 import { type ApiObject, formatMicroTime, readJson, type Status } from '../../object/index.js'
 import { type User, userInfoOf } from '../authentication/user.js'
 import type { Attributes } from '../authorization/authorizer.js'
@@ -70,7 +71,7 @@ export class AuditedRequest implements AuditRecord {
 
   /** What was said first stays, as upstream has it. */
   annotate(key: string, value: string): void {
-    this.#annotations[key] ??= value
+    if (!Object.hasOwn(this.#annotations, key)) setOwn(this.#annotations, key, value)
   }
 
   /** The object that was sent, with its defaults, before anybody changes it. */

@@ -3,7 +3,7 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { fieldValues, type HeaderFields } from '../../../io/sockets/index.js'
-import { percentDecoded } from '../../../runtime/std/index.js'
+import { percentDecoded, setOwn } from '../../../runtime/std/index.js'
 import type { User } from './user.js'
 
 export interface ProxySettings {
@@ -39,7 +39,7 @@ export function extraOf(fields: HeaderFields, prefixes: readonly string[]): User
     for (const header of Object.keys(fields.headers).filter(one => one.startsWith(prefix.toLowerCase()))) {
       const key = header.slice(prefix.length)
       extra ??= {}
-      extra[percentDecoded(key) ?? key] = valuesOf(fields, header)
+      setOwn(extra, percentDecoded(key) ?? key, valuesOf(fields, header))
     }
   return extra
 }

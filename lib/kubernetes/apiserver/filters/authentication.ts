@@ -3,6 +3,7 @@
 // It refuses nobody: a request with bad credentials is still audited, and `authorization` answers it.
 
 import { type Flow, machineOf } from '../../../runtime/actor/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import type { RequestAuthenticator } from '../authentication/request-authenticator.js'
 import type { Authenticating } from '../authentication/token-authenticator.js'
 import { anonymous, authenticated, mastersGroup, nodesGroup, serviceAccount, type User } from '../authentication/user.js'
@@ -59,7 +60,7 @@ function userAnew(address: string): User {
   if (node !== undefined) return { name: `system:node:${node}`, groups: [nodesGroup, authenticated] }
   if (actor.startsWith('scheduler-plugin-')) return component('system:kube-scheduler')
   if (machine === 'root') return { name: 'system:root', groups: [mastersGroup, authenticated] }
-  const controller = accounts[actor] ?? actor
+  const controller = getOwn(accounts, actor) ?? actor
   return hasController(controller) ? serviceAccount('kube-system', controller) : anonymous
 }
 

@@ -2,6 +2,7 @@
 //
 // Objects go to clients as the bytes they are stored in wherever the form allows it.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import { selectableFields } from '../../kinds/index.js'
 import {
   type ApiObject,
@@ -65,7 +66,7 @@ export class Presentation {
     if (this.resource.convert === undefined) return entry
     const object = this.#object(entry)
     const fields = selectableFields(this.resource.kind, object)
-    return { labels: object.metadata.labels, field: name => fields[name] ?? '' }
+    return { labels: object.metadata.labels, field: name => getOwn(fields, name) ?? '' }
   }
 
   /** Of that object only the metadata is shown. */

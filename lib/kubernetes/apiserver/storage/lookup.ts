@@ -1,6 +1,7 @@
 // Lookup: objects as the watch cache has them.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Kind } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 import type { CacheReader } from './storage.js'
@@ -41,7 +42,7 @@ export function oncePerEntry<T extends object>(read: (entry: Entry) => T): (entr
 export function defaultOf(reader: CacheReader, kind: Kind, annotations: readonly string[]): string | undefined {
   const marked = entriesOf(reader, kind)
     .map(entry => entry.object())
-    .filter(({ metadata }) => annotations.some(name => metadata.annotations?.[name] === 'true'))
+    .filter(({ metadata }) => annotations.some(name => getOwn(metadata.annotations, name) === 'true'))
   const timeOf = ({ metadata }: ApiObject): string => metadata.creationTimestamp ?? ''
   const nameOf = ({ metadata }: ApiObject): string => metadata.name ?? ''
   const [first] = marked.sort((a, b) => (timeOf(a) === timeOf(b) ? (nameOf(a) < nameOf(b) ? -1 : 1) : timeOf(a) > timeOf(b) ? -1 : 1))

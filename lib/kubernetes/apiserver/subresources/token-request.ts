@@ -2,6 +2,7 @@
 // pkg/registry/core/serviceaccount/storage/token.go.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, type FieldError, field, formatTime } from '../../object/index.js'
 import { type Bound, entryAnew, issueToken, mountedSeconds, nodeOf } from '../authentication/service-account/tokens.js'
@@ -78,7 +79,7 @@ function* boundTo(
 ): Flow<Partial<Bound>> {
   if (boundObjectRef === undefined) return {}
   const { kind = '', apiVersion = '', name = '', uid = '' } = boundObjectRef
-  const plural = apiVersion === 'v1' ? { Pod: 'pods', Secret: 'secrets', Node: 'nodes' }[kind] : undefined
+  const plural = apiVersion === 'v1' ? getOwn({ Pod: 'pods', Secret: 'secrets', Node: 'nodes' }, kind) : undefined
   if (plural === undefined)
     throw errors.badRequest(`cannot bind token to object of type ${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`)
   const object = (yield* entryAnew(registry, plural, plural === 'nodes' ? '' : target.namespace, { name }))?.object()

@@ -1,6 +1,6 @@
 // Data: JSON as the values that its schema says (apiserver, pkg/cel/common/values.go). A part is converted when it is looked at.
 
-import { decodeBase64, parseGoDuration } from '../../../runtime/std/index.js'
+import { decodeBase64, getOwn, parseGoDuration } from '../../../runtime/std/index.js'
 import { deepEqual, isMap, parseTime, writeJson } from '../../object/index.js'
 import { type Type, types } from '../checking/typing.js'
 import { parseTimestamp } from '../library/time-text.js'
@@ -133,7 +133,7 @@ class ObjectData extends Structure {
   #read(field: string): Value | undefined {
     const name = this.#declaration?.ownName?.(field)
     if (name === undefined || !Object.hasOwn(this.#data, name)) return undefined
-    const data = this.#data[name]
+    const data = getOwn(this.#data, name)
     return data === null || data === undefined ? undefined : readData(data, this.#schema.properties?.[name] as RuleSchema)
   }
 
@@ -144,7 +144,7 @@ class ObjectData extends Structure {
     const { properties = {} } = this.#schema
     for (const name of names) {
       if (!Object.hasOwn(other.#data, name)) return false
-      const [own, theirs] = [this.#data[name], other.#data[name]]
+      const [own, theirs] = [getOwn(this.#data, name), getOwn(other.#data, name)]
       const schema = Object.hasOwn(properties, name) ? properties[name] : undefined
       const isKnown = schema !== undefined && declarationOf(schema) !== undefined
       const result = isKnown ? equals(readData(own, schema), readData(theirs, schema), meter) : unknownEqual(own, theirs, meter)
@@ -155,7 +155,7 @@ class ObjectData extends Structure {
 
   /** What tells it apart in a list with map keys. */
   identity(keys: readonly string[]): string {
-    return writeJson(keys.map(key => this.#data[key] ?? null))
+    return writeJson(keys.map(key => getOwn(this.#data, key) ?? null))
   }
 }
 

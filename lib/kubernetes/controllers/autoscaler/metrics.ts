@@ -3,6 +3,7 @@
 // A metric that cannot be told throws a Fault in upstream's words.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import { type ApiClient, type ApiError, queryText } from '../../client/index.js'
 import type { HorizontalPodAutoscaler, MetricAmount, MetricName, MetricSpec, MetricStatus, Pod, ScaleTarget } from '../../kinds/index.js'
 import {
@@ -114,7 +115,9 @@ function* resourceSamples(client: ApiClient, target: Target, resource: string, c
   if (items.length === 0) throw new Fault(`${unable}: no metrics returned from resource metrics API`)
   const samples = new Map<string, { milli: number; atMs: number; windowMs: number }>()
   for (const { metadata, timestamp = '', window = '', containers = [] } of items) {
-    const amounts = containers.filter(({ name }) => container === undefined || name === container).map(({ usage }) => usage[resource])
+    const amounts = containers
+      .filter(({ name }) => container === undefined || name === container)
+      .map(({ usage }) => getOwn(usage, resource))
     if (amounts.length === 0 || amounts.includes(undefined)) continue
     const milli = amounts.reduce((total, amount) => total + milliValue(quantity(amount as string)), 0)
     samples.set(metadata.name, { milli, atMs: parseTime(timestamp) ?? target.nowMs, windowMs: secondsOf(window) * 1000 })

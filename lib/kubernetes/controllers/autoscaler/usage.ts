@@ -2,6 +2,7 @@
 //
 // Pods that say nothing, or are not ready, never decide: they count so that they pull the answer towards what there is.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { findCondition, isBeingDeleted, milliValue, parseTime, quantity } from '../../object/index.js'
 import { isPodReady } from '../pods/pod-state.js'
@@ -148,7 +149,8 @@ export function requestsOf(pods: readonly Pod[], resource: string, container: st
     const whole = container === undefined ? spec.resources?.requests : undefined
     const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
     const counted = [...spec.containers, ...sidecars].filter(one => container === undefined || one.name === container)
-    const amounts = whole?.[resource] === undefined ? counted.map(one => one.resources?.requests?.[resource]) : [whole[resource]]
+    const amounts =
+      getOwn(whole, resource) === undefined ? counted.map(one => getOwn(one.resources?.requests, resource)) : [getOwn(whole, resource)]
     if (whole === undefined && amounts.includes(undefined)) {
       throw new Fault(`missing request for ${resource} in container ${counted[amounts.indexOf(undefined)]?.name} of Pod ${name}`)
     }

@@ -1,5 +1,6 @@
 // Signers: what each signer of Kubernetes' own asks of a request (upstream's pkg/controller/certificates/signer and pkg/apis/certificates/helpers.go).
 
+import { getOwn } from '../../../runtime/std/index.js'
 import { type CertificateSigningRequest, parseRequest } from '../../kinds/index.js'
 
 interface Signer {
@@ -19,7 +20,7 @@ const usagesOfAll = ['digital signature', 'key encipherment']
 
 /** Undefined: it can be signed. */
 export function faultOfRequest({ spec }: CertificateSigningRequest): string | undefined {
-  const signer = signers[spec.signerName]
+  const signer = getOwn(signers, spec.signerName)
   if (signer === undefined) return 'another signer'
   const { purpose, noun, isNode } = signer
   const usages = spec.usages ?? []

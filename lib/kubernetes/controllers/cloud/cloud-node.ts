@@ -4,6 +4,7 @@
 // turned off gets a taint, one whose instance is gone is deleted. What has no instance here is left alone.
 
 import { ask, type Flow, type Outcome, type Ref } from '../../../runtime/actor/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import { type Recorder, resources } from '../../client/index.js'
 import type { Node } from '../../kinds/index.js'
 import { providedAddress } from '../../names/index.js'
@@ -45,8 +46,8 @@ class CloudNodeController {
     const { name = '' } = node.metadata
     if (cloud === undefined || isBeingDeleted(node)) return 'done'
     // The kubelet of an instance that was added later says its zone itself.
-    const zone = node.metadata.labels?.['topology.kubernetes.io/zone'] ?? cloud.zones[name]
-    if (zone === undefined || (cloud.zones[name] === undefined && !(yield* lookUp(name)).ok)) return 'done'
+    const zone = node.metadata.labels?.['topology.kubernetes.io/zone'] ?? getOwn(cloud.zones, name)
+    if (zone === undefined || (getOwn(cloud.zones, name) === undefined && !(yield* lookUp(name)).ok)) return 'done'
     if (!isInitialized(node)) return yield* this.#initialize(node, zone)
     if (readyStatus(node) === 'True') return yield* this.#taint(node, withoutShutdown(node))
     const found = yield* lookUp(name)

@@ -1,5 +1,6 @@
 // Budget plan: how many pods a PodDisruptionBudget can spare. Pure. Upstream's pkg/controller/disruption.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Pod, PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../kinds/index.js'
 import { type Condition, findCondition, isBeingDeleted, parseTime, setCondition } from '../../object/index.js'
 import { scaled } from '../deployment/rollout-bounds.js'
@@ -43,7 +44,7 @@ export function judgeBudget(budget: PodDisruptionBudget, pods: readonly Pod[], e
   for (const pod of pods) {
     if (isBeingDeleted(pod)) continue
     const { name = '' } = pod.metadata
-    const disrupted = before[name]
+    const disrupted = getOwn(before, name)
     const endMs = disrupted === undefined ? undefined : (parseTime(disrupted) ?? 0) + disruptionMaxMs
     if (disrupted !== undefined && endMs !== undefined && endMs >= nowMs) {
       disruptedPods[name] = disrupted

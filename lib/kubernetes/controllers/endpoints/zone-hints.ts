@@ -1,6 +1,7 @@
 // Zone hints: from which zone traffic had better go to an endpoint, so that each zone has about the share of endpoints that it has of processors.
 // Pure. What the annotation `service.kubernetes.io/topology-mode: Auto` asks for; upstream's endpointslice/topologycache.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Endpoint, Node } from '../../kinds/index.js'
 import { isConditionTrue, milliValue, quantity } from '../../object/index.js'
 import { compareText } from '../pods/pod-state.js'
@@ -12,7 +13,7 @@ const controlPlaneLabels = ['node-role.kubernetes.io/control-plane', 'node-role.
 const zoneLabel = 'topology.kubernetes.io/zone'
 
 export function wantsZoneHints(annotations: Readonly<Record<string, string>> | undefined): boolean {
-  const mode = topologyAnnotations.map(name => annotations?.[name]).find(value => value !== undefined)
+  const mode = topologyAnnotations.map(name => getOwn(annotations, name)).find(value => value !== undefined)
   return mode === 'Auto' || mode === 'auto'
 }
 
@@ -21,7 +22,8 @@ export function zoneShares(nodes: Iterable<Node>): ReadonlyMap<string, number> |
   const processors = new Map<string, number>()
   let all = 0
   for (const { metadata, status } of nodes) {
-    if (controlPlaneLabels.some(label => metadata.labels?.[label] !== undefined) || !isConditionTrue(status?.conditions, 'Ready')) continue
+    if (controlPlaneLabels.some(label => getOwn(metadata.labels, label) !== undefined) || !isConditionTrue(status?.conditions, 'Ready'))
+      continue
     const zone = metadata.labels?.[zoneLabel] ?? ''
     const own = milliValue(quantity(status?.allocatable?.cpu ?? '0'))
     if (zone === '' || own === 0) return undefined

@@ -1,6 +1,7 @@
 // Ingress annotations: what those of ingress-nginx ask of the router, with ingress-nginx's defaults. Pure.
 
 import type { SocketAddress } from '../../../io/sockets/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Ingress, Secret } from '../../kinds/index.js'
 import type { Canary, RouteOptions } from '../../network/index.js'
 
@@ -47,7 +48,7 @@ const done: Readonly<Record<string, IsDone>> = {
 /** Annotations that say what this router does not do. */
 export const unsupportedAnnotations = (ingress: Ingress): readonly string[] =>
   Object.entries(annotationsOf(ingress))
-    .filter(([name, value]) => done[name]?.(value) !== true)
+    .filter(([name, value]) => getOwn(done, name)?.(value) !== true)
     .map(([name]) => `${prefix}${name}`)
 
 export const isCanary = (ingress: Ingress): boolean => annotationsOf(ingress).canary === 'true'

@@ -3,6 +3,7 @@
 // Pods are counted by their finalizer: one that is over is noted in the Job's status before it loses the finalizer, and only after that it can
 // be deleted. So each counts once, whoever dies in between (upstream's tracking with finalizers).
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Job, Pod } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { isPodActive, isPodReady, isPodTerminal } from '../pods/pod-state.js'
@@ -91,7 +92,7 @@ function failsIndex(pod: Pod, job: Job): boolean {
 export const failuresOf = (pod: Pod): number => countOf(pod, failureCountAnnotation) + countOf(pod, ignoredCountAnnotation)
 
 export function countOf({ metadata }: Pod, annotation: string): number {
-  const text = metadata.annotations?.[annotation] ?? ''
+  const text = getOwn(metadata.annotations, annotation) ?? ''
   return /^\d{1,9}$/.test(text) ? Number(text) : 0
 }
 

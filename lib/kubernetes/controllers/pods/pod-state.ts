@@ -1,5 +1,6 @@
 // Pod state: what a pod's status means to its controllers, and which of several pods is missed least.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { ContainerStatus, Pod } from '../../kinds/index.js'
 import { type ApiObject, findCondition, isBeingDeleted, parseTime } from '../../object/index.js'
 
@@ -72,7 +73,7 @@ export const plainDeletionOrder = (a: Pod, b: Pod): number =>
 
 const byProgress = (a: Pod, b: Pod): number =>
   Number(isAssigned(a)) - Number(isAssigned(b)) ||
-  (phaseRank[a.status?.phase ?? ''] ?? 0) - (phaseRank[b.status?.phase ?? ''] ?? 0) ||
+  (getOwn(phaseRank, a.status?.phase ?? '') ?? 0) - (getOwn(phaseRank, b.status?.phase ?? '') ?? 0) ||
   Number(isPodReady(a)) - Number(isPodReady(b))
 
 const byRestarts = (a: Pod, b: Pod): number =>

@@ -4,6 +4,7 @@
 // A kind that cannot be read keeps the count that it had, or has none. All others are counted, and their limits hold.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { getOwn, setOwn } from '../../../runtime/std/index.js'
 import { forEachPage, groupResource, type Resource, resources } from '../../client/index.js'
 import type { ResourceQuota } from '../../kinds/index.js'
 import { type ApiObject, addQuantities, canonicalQuantity, formatQuantity, quantity } from '../../object/index.js'
@@ -59,7 +60,7 @@ class ResourceQuotaController {
     const { used, faults } = yield* this.#count(quota)
     const { hard = {} } = quota.spec
     // The definition of a kind may come after its limit.
-    if (Object.keys(hard).some(limited => used[limited] === undefined)) this.#queue.addAfter(key, rediscoverEveryMs, 'real')
+    if (Object.keys(hard).some(limited => getOwn(used, limited) === undefined)) this.#queue.addAfter(key, rediscoverEveryMs, 'real')
     if (!sameAmounts(hard, quota.status?.hard) || !sameAmounts(used, quota.status?.used)) {
       const written = yield* client.updateStatus(resources.resourceQuotas, { ...quota, status: { hard, used } })
       if (!written.ok) return doneIf(written)
@@ -95,7 +96,7 @@ class ResourceQuotaController {
         const usage = usageOf(kind, object)
         for (const name of limited) {
           const amount = usage.get(name)
-          if (amount !== undefined) used[name] = formatQuantity(addQuantities(quantity(used[name] ?? '0'), amount))
+          if (amount !== undefined) setOwn(used, name, formatQuantity(addQuantities(quantity(getOwn(used, name) ?? '0'), amount)))
         }
       }
     }
@@ -116,6 +117,7 @@ function isOf(name: string, { group, plural }: Resource): boolean {
 function sameAmounts(a: Amounts = {}, b: Amounts = {}): boolean {
   const names = Object.keys(a)
   return (
-    names.length === Object.keys(b).length && names.every(name => canonicalQuantity(a[name] ?? '') === canonicalQuantity(b[name] ?? ''))
+    names.length === Object.keys(b).length &&
+    names.every(name => canonicalQuantity(getOwn(a, name) ?? '') === canonicalQuantity(getOwn(b, name) ?? ''))
   )
 }

@@ -1,6 +1,7 @@
 // Schema rules: what the schema of a custom object may say, word by word; what its rules say is another matter (apiextensions-apiserver, pkg/apis/apiextensions/validation,
 // ValidateCustomResourceDefinitionOpenAPISchema).
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { FieldError } from '../../object/index.js'
 import { Faults } from '../faults.js'
 import { itemsOf, type JsonSchema, partsOf } from './json-schema.js'
@@ -121,7 +122,7 @@ function checkMapItems(faults: Faults, schema: JsonSchema, items: JsonSchema | u
     return faults.invalid('items.type', items.type ?? '', "must be object if parent array's x-kubernetes-list-type is map")
   }
   for (const [index, key] of keys.entries()) {
-    const part = items.properties?.[key]
+    const part = getOwn(items.properties, key)
     if (faults.isRepeated(keys, index)) faults.invalid('x-kubernetes-list-map-keys', keys, 'must not contain duplicate entries')
     if (part === undefined) {
       faults.invalid('x-kubernetes-list-map-keys', keys, 'entries must all be names of item properties')

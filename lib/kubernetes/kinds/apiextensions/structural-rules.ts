@@ -1,6 +1,7 @@
 // Structural rules: the type of every value is said once, outside of alternatives, so that a server can prune and fill in without trying them
 // (apiextensions-apiserver, pkg/apiserver/schema/validation.go and complete.go).
 
+import { getOwn } from '../../../runtime/std/index.js'
 import { deepEqual, type FieldError, field } from '../../object/index.js'
 import { Faults } from '../faults.js'
 import { itemsOf, type JsonSchema, valuesOf } from './json-schema.js'
@@ -162,7 +163,7 @@ function checkComplete(faults: Faults, schema: JsonSchema, structure: JsonSchema
     })
   }
   for (const [name, part] of Object.entries(schema.properties ?? {})) {
-    const own = structure.properties?.[name]
+    const own = getOwn(structure.properties, name)
     const place = `${path}.properties[${name}]`
     within(faults, `properties[${name}]`, () => {
       if (own === undefined) faults.errors.push(field.required(place, `because it is defined in ${faults.path('')}`))

@@ -1,5 +1,6 @@
 // Job: runs pods until enough of them have succeeded.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import {
@@ -213,7 +214,7 @@ function checkGenerated(faults: Faults, { metadata, spec }: Job): void {
   for (const [key, value] of Object.entries(wanted)) {
     const path = `spec.template.metadata.labels[${key}]`
     if (!Object.hasOwn(labels, key)) faults.required(path, `must be '${value}'`)
-    else if (labels[key] !== value) faults.invalid(path, labels, `must be '${value}'`)
+    else if (getOwn(labels, key) !== value) faults.invalid(path, labels, `must be '${value}'`)
   }
   if (!matchesLabels(selectorOf(spec.selector), wanted)) faults.invalid('spec.selector', spec.selector, '`selector` not auto-generated')
 }

@@ -1,5 +1,6 @@
 // LimitRange: how much one pod, container or claim of a namespace may ask for, and what it is given if it does not say.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -107,7 +108,7 @@ const order: readonly (readonly [low: List, high: List, field: List, shown: List
 
 function checkOrder(faults: Faults, item: LimitRangeItem, resource: string): void {
   const amount = (list: List): Quantity | undefined => {
-    const parsed = parseQuantity(item[list]?.[resource] ?? '')
+    const parsed = parseQuantity(getOwn(item[list], resource) ?? '')
     return parsed.ok ? parsed.quantity : undefined
   }
   const found = new Map(lists.map(list => [list, list.startsWith('default') && item.type === 'Pod' ? undefined : amount(list)]))

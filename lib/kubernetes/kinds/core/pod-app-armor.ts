@@ -1,6 +1,7 @@
 // AppArmor of pods: an annotation is the older way to give a container a profile. A new pod gets the field that says the same
 // (pkg/registry/core/pod/strategy.go, applyAppArmorVersionSkew).
 
+import { getOwn } from '../../../runtime/std/index.js'
 import { deepEqual } from '../../object/index.js'
 import { allContainers, appArmorPrefix } from './pod-rules/annotations.js'
 import type { Container, Pod, PodSpec, SecurityProfile } from './pod-spec.js'
@@ -19,7 +20,7 @@ function profileOf(annotation: string): SecurityProfile | undefined {
 export function annotatedContainers(spec: PodSpec, annotations: Readonly<Record<string, string>> | undefined): readonly Container[] {
   if (annotations === undefined) return []
   return allContainers(spec).filter(({ name, securityContext }) => {
-    const annotation = annotations[appArmorPrefix + name]
+    const annotation = getOwn(annotations, appArmorPrefix + name)
     if (annotation === undefined || securityContext?.appArmorProfile !== undefined) return false
     const shared = spec.securityContext?.appArmorProfile
     return shared === undefined || !deepEqual(shared, profileOf(annotation))
@@ -29,7 +30,7 @@ export function annotatedContainers(spec: PodSpec, annotations: Readonly<Record<
 export function copyAppArmor({ metadata: { annotations }, spec }: Pod): void {
   if (spec.os?.name === 'windows') return
   for (const container of annotatedContainers(spec, annotations)) {
-    const appArmorProfile = profileOf(annotations?.[appArmorPrefix + container.name] ?? '')
+    const appArmorProfile = profileOf(getOwn(annotations, appArmorPrefix + container.name) ?? '')
     if (appArmorProfile !== undefined) container.securityContext = { ...container.securityContext, appArmorProfile }
   }
 }

@@ -1,6 +1,7 @@
 // Pod resize: an update through `pods/resize` changes what containers may take of CPU and memory, and whether they restart for it; nothing
 // else (upstream's podResizeStrategy and ValidatePodResize).
 
+import { getOwn } from '../../../runtime/std/index.js'
 import { type ApiObject, type FieldError, semanticEqual } from '../../object/index.js'
 import { podQuality } from '../../usage/index.js'
 import { keepAllBeside } from '../definition.js'
@@ -78,7 +79,7 @@ function checkContainer(faults: Faults, path: string, container: Container, old:
   }
   for (const kind of ['requests', 'limits'] as const) {
     const [now, before] = [container.resources?.[kind] ?? {}, old.resources?.[kind] ?? {}]
-    if (Object.keys(before).some(name => now[name] === undefined)) {
+    if (Object.keys(before).some(name => getOwn(now, name) === undefined)) {
       faults.forbidden(`${path}.resources.${kind}`, `resource ${kind} cannot be removed`)
     }
     if (!semanticEqual(others(now), others(before))) {

@@ -1,5 +1,6 @@
 // Pod updates: what of a pod may still change, but for its status, in upstream's words.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import { type FieldError, type ObjectMeta, rangeFault, semanticEqual } from '../../object/index.js'
 import { Faults } from '../faults.js'
 import { int32Max } from '../validation.js'
@@ -38,7 +39,7 @@ export function validatePodUpdate(pod: Pod, old: Pod): FieldError[] {
 export function checkFixedAnnotations(faults: Faults, { annotations = {} }: ObjectMeta, { annotations: old = {} }: ObjectMeta): void {
   for (const [kind, prefix] of [['AppArmor annotations', appArmorPrefix] as const, ['mirror pod annotation', mirrorAnnotation] as const]) {
     for (const name of Object.keys(old)) {
-      if (!name.startsWith(prefix) || annotations[name] === old[name]) continue
+      if (!name.startsWith(prefix) || getOwn(annotations, name) === getOwn(old, name)) continue
       faults.forbidden(`annotations[${name}]`, `may not remove or update ${kind}`)
     }
     for (const name of Object.keys(annotations)) {

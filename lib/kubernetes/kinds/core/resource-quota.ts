@@ -2,6 +2,7 @@
 //
 // Its `status.used` is kept by whoever writes an object that counts, in the same transaction, and counted anew by a controller.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, canonicalQuantity, column, immutableFault, nameColumn, parseQuantity } from '../../object/index.js'
 import { defineKind, statusSubresource } from '../definition.js'
@@ -65,7 +66,7 @@ export const resourceQuotaKind: Kind<ResourceQuota> = defineKind<ResourceQuota>(
   cells: ({ metadata, status = {} }, nowMs) => {
     const uses = Object.keys(status.hard ?? {})
       .sort()
-      .map(name => `${name}: ${canonicalQuantity(status.used?.[name] ?? '0')}/${canonicalQuantity(status.hard?.[name] ?? '0')}`)
+      .map(name => `${name}: ${canonicalQuantity(getOwn(status.used, name) ?? '0')}/${canonicalQuantity(getOwn(status.hard, name) ?? '0')}`)
     const isLimit = (use: string): boolean => use.startsWith('limits.')
     return [
       metadata.name ?? '',

@@ -1,5 +1,6 @@
 // StorageClass: how volumes are made for the claims that name it.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, nameColumn, qualifiedNameFaults } from '../../object/index.js'
 import { oldLabels } from '../core/pod-warnings.js'
@@ -62,7 +63,7 @@ export const storageClassKind: Kind<StorageClass> = defineKind<StorageClass>({
     ageColumn
   ],
   cells: ({ metadata, ...storage }, nowMs) => [
-    (metadata.name ?? '') + (defaultAnnotations.some(name => metadata.annotations?.[name] === 'true') ? ' (default)' : ''),
+    (metadata.name ?? '') + (defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true') ? ' (default)' : ''),
     storage.provisioner ?? '',
     storage.reclaimPolicy ?? 'Delete',
     storage.volumeBindingMode ?? 'Immediate',

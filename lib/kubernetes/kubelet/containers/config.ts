@@ -1,5 +1,6 @@
 // ContainerConfig: what a container is told at its start, made of its pod's spec. Pure but for the chance in its id.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Container, Pod, Volume } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'
 import { milliValue, quantity, unitValue } from '../../object/index.js'
@@ -172,7 +173,7 @@ export const nameRefusal = (pod: Pod, nodeName: string): string | undefined =>
 export function subPathRefusal({ volumeMounts = [] }: Container, env: Env): string | undefined {
   for (const { subPathExpr = '' } of volumeMounts) {
     const names = [...subPathExpr.matchAll(/\$\$|\$\(([^()]*)\)/g)].flatMap(([, name]) => (name === undefined ? [] : [name]))
-    const missing = names.filter(name => (env[name] ?? '') === '')
+    const missing = names.filter(name => (getOwn(env, name) ?? '') === '')
     if (missing.length > 0) return `missing value for ${[...new Set(missing)].sort().join(', ')}`
     const subPath = expand(subPathExpr, env)
     if (subPath.startsWith('/')) return `error SubPath \`${subPath}\` must not be an absolute path`

@@ -1,6 +1,7 @@
 // LogRun: which run of a container a reader of its log means, or why there is none, in upstream's words (kubelet_pods.go
 // validateContainerLogStatus). Pure.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { ContainerView } from '../container-view.js'
 
@@ -17,7 +18,7 @@ export function logRun(pod: Pod, name: string, view: ContainerView | undefined, 
   const latest = run ?? last
   if (latest !== undefined) return { id: latest.id }
   const reason = waiting?.reason ?? reportedReason(pod, name) ?? 'ContainerCreating'
-  return { fault: `${subject} is waiting to start: ${waitingTexts[reason] ?? reason}` }
+  return { fault: `${subject} is waiting to start: ${getOwn(waitingTexts, reason) ?? reason}` }
 }
 
 const waitingTexts: Readonly<Record<string, string>> = {

@@ -2,6 +2,7 @@
 // kubernetes-sigs/dra-example-driver sets them: `GPU_DEVICE_0=gpu-0`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { setOwn } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
 import { claimOf, isReservedFor } from '../../devices/index.js'
 import type { Container, Pod, ResourceClaim } from '../../kinds/index.js'
@@ -25,7 +26,7 @@ export function* fetchDevices(host: PodHost, pod: Pod, container: Container): Fl
       return { ok: false, message: `pod ${pod.metadata.name}(${pod.metadata.uid}) is not allowed to use ResourceClaim ${key}` }
     const prepared = host.draDrivers && (yield* host.draDrivers.environment(read.value, request))
     if (typeof prepared === 'string') return { ok: false, message: prepared }
-    Object.assign(env, prepared ?? variablesOf(read.value, request))
+    for (const [name, value] of Object.entries(prepared ?? variablesOf(read.value, request))) setOwn(env, name, value)
   }
   return { ok: true, env }
 }

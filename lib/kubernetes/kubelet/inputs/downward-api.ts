@@ -1,5 +1,6 @@
 // DownwardApi: what a pod may read of itself: fieldRef and resourceFieldRef. Pure.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Container, Pod, ResourceList } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'
 import { parseQuantity, quantity } from '../../object/index.js'
@@ -16,7 +17,7 @@ export interface DownwardFacts {
 export function fieldValue(pod: Pod, path: string, facts: DownwardFacts): string | undefined {
   const { metadata, spec } = pod
   const keyed = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(path)
-  if (keyed !== null) return metadata[keyed[1] as 'labels' | 'annotations']?.[keyed[2] as string] ?? ''
+  if (keyed !== null) return getOwn(metadata[keyed[1] as 'labels' | 'annotations'], keyed[2] as string) ?? ''
   switch (path) {
     case 'metadata.name':
       return metadata.name ?? ''
@@ -69,7 +70,7 @@ export function resourceValue(
   const [kind, ...rest] = resource.split('.')
   const name = rest.join('.')
   if ((kind !== 'limits' && kind !== 'requests') || name === '') return undefined
-  const set = container.resources?.[kind]?.[name] ?? (kind === 'limits' ? outer[name] : '0')
+  const set = getOwn(container.resources?.[kind], name) ?? (kind === 'limits' ? getOwn(outer, name) : '0')
   if (set === undefined) return undefined
   const parsed = parseQuantity(divisor === undefined || divisor === '0' ? '1' : divisor)
   if (!parsed.ok || parsed.quantity.nano <= 0n) return undefined

@@ -2,6 +2,8 @@
 //
 // A stand-in takes the variables. Device nodes, mounts and hooks would need a process of the host.
 
+import { setOwn } from '../../../runtime/std/index.js'
+
 interface Edits {
   readonly env?: readonly string[]
 }
@@ -24,7 +26,7 @@ export function cdiEnvironment(ids: readonly string[], files: readonly unknown[]
     for (const { containerEdits } of last)
       for (const variable of containerEdits?.env ?? []) {
         const equals = variable.indexOf('=')
-        if (equals > 0) env[variable.slice(0, equals)] = variable.slice(equals + 1)
+        if (equals > 0) setOwn(env, variable.slice(0, equals), variable.slice(equals + 1))
       }
   }
   return env

@@ -5,7 +5,7 @@
 
 import type { FetchResponse } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { percentEncoded, utf8Text } from '../../../runtime/std/index.js'
+import { getOwn, percentEncoded, setOwn, utf8Text } from '../../../runtime/std/index.js'
 import type { Handler } from '../../kinds/index.js'
 import type { PodHost } from '../pod-host.js'
 import { answerGraceMs, failureText, type HandlerOutcome } from './handler-outcome.js'
@@ -80,9 +80,9 @@ export function probeHeaders(
   const headers: Record<string, string | readonly string[]> = {}
   for (const { name, value } of given) {
     const key = name.toLowerCase()
-    if (!Object.hasOwn(headers, key)) headers[key] = value
+    if (!Object.hasOwn(headers, key)) setOwn(headers, key, value)
     // Go's client sends each value as a field of its own, but only the first of these two.
-    else if (key !== 'host' && key !== 'user-agent') headers[key] = [headers[key] ?? [], value].flat()
+    else if (key !== 'host' && key !== 'user-agent') setOwn(headers, key, [getOwn(headers, key) ?? [], value].flat())
   }
   headers['user-agent'] ??= `kube-${purpose}/1.34`
   headers.accept ??= '*/*'

@@ -3,6 +3,7 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import type { ApiClient, ClientContext } from '../../client/index.js'
 
 export interface Person {
@@ -43,7 +44,7 @@ const finer: Readonly<Record<string, readonly string[]>> = {
   logs: ['log'],
   checkpoint: ['checkpoint']
 }
-export const subresourcesOf = (path: string): readonly string[] => finer[path.split('/')[1] ?? ''] ?? ['proxy']
+export const subresourcesOf = (path: string): readonly string[] => getOwn(finer, path.split('/')[1] ?? '') ?? ['proxy']
 
 export class Access {
   readonly #ctx: ClientContext
@@ -81,7 +82,7 @@ export class Access {
 
   /** Undefined: he may. Otherwise in upstream's words why not. */
   *refusal(person: Person, method: string, path: string): Flow<string | undefined> {
-    const verb = verbs[method] ?? ''
+    const verb = getOwn(verbs, method) ?? ''
     const subresources = subresourcesOf(path)
     for (const subresource of subresources) if (yield* this.#allows(person, verb, subresource)) return undefined
     return `Forbidden (user=${person.username}, verb=${verb}, resource=nodes, subresource(s)=[${subresources.join(' ')}])`

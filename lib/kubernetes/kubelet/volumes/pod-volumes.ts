@@ -3,6 +3,7 @@
 // What changes comes to running containers at once and all together; upstream's come with the next sync, up to minutes later.
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
 import { claimNameOf, claimNamesOf, localVolumesPath } from '../../volumes/index.js'
@@ -339,7 +340,7 @@ export class PodVolumes {
 function isSame(a: VolumeFiles, b: VolumeFiles): boolean {
   const names = Object.keys(a.files)
   if (names.length !== Object.keys(b.files).length) return false
-  return names.every(name => a.modes?.[name] === b.modes?.[name] && isSameContent(a.files[name], b.files[name]))
+  return names.every(name => getOwn(a.modes, name) === getOwn(b.modes, name) && isSameContent(getOwn(a.files, name), getOwn(b.files, name)))
 }
 
 function isSameContent(a: Uint8Array | string | undefined, b: Uint8Array | string | undefined): boolean {

@@ -316,7 +316,7 @@ function addProjected(draft: Draft, source: ProjectedSource, pod: Pod, sources: 
   const user = userOf(pod)
   const isOwned = user !== undefined || pod.spec.securityContext?.fsGroup !== undefined
   put(draft, serviceAccountToken.path, token, isOwned ? tokenMode : draft.defaultMode)
-  if (user !== undefined) draft.owners[serviceAccountToken.path] = user
+  if (user !== undefined) setOwn(draft.owners, serviceAccountToken.path, user)
 }
 
 /** The user of all its containers; undefined: they have several, or the images say (upstream's FsUserFrom). */

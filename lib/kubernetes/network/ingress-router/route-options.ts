@@ -2,7 +2,7 @@
 
 import type { Destination } from '../../../io/sockets/index.js'
 import { contains } from '../../../io/sockets/index.js'
-import { binaryOfBase64 } from '../../../runtime/std/index.js'
+import { binaryOfBase64, getOwn } from '../../../runtime/std/index.js'
 
 export interface RouteOptions {
   /** Sent elsewhere, all of them. */
@@ -120,7 +120,7 @@ export const cookieOf = ({ headers }: Pick<Asked, 'headers'>, name: string): str
 /** Header, cookie, weight: the first that says something counts. `turn`: how many asked before; a weight of 20 is each fifth. */
 export function isForCanary({ header, cookie, weight, weightTotal }: Canary, asked: Pick<Asked, 'headers'>, turn: number): boolean {
   if (header !== undefined) {
-    const said = textOf(asked.headers[header.name.toLowerCase()])
+    const said = textOf(getOwn(asked.headers, header.name.toLowerCase()))
     if (header.value !== undefined || header.pattern !== undefined) {
       if (said !== '' && (header.value === undefined ? fits(said, header.pattern ?? '') : said === header.value)) return true
     } else if (said === 'always' || said === 'never') return said === 'always'

@@ -4,7 +4,7 @@
 // of it goes before what was assumed. A pod counts once, wherever it was last said to be.
 // Upstream's cache and snapshot in one: scheduling is synchronous, so there is nothing to take a snapshot of.
 
-import { addTo } from '../../../runtime/std/index.js'
+import { addTo, getOwn } from '../../../runtime/std/index.js'
 import type { Node } from '../../kinds/index.js'
 import { Devices } from '../dra/devices.js'
 import { factsOf, type NodeFacts, NodeInfo, unknownFacts } from '../framework/node-info.js'
@@ -60,7 +60,7 @@ export class Cluster {
     let values = this.#labelLists.get(label)
     if (values === undefined) {
       if (this.#labelLists.size >= labelListsMax) this.#labelLists.clear()
-      values = nodes.map(({ facts }) => facts.labels[label])
+      values = nodes.map(({ facts }) => getOwn(facts.labels, label))
       this.#labelLists.set(label, values)
     }
     return values
@@ -253,6 +253,6 @@ export class Cluster {
 const noPods: readonly PodInfo[] = []
 
 function zoneOf(labels: Labels): string {
-  const find = (names: readonly string[]): string => labels[names.find(name => labels[name] !== undefined) ?? ''] ?? ''
+  const find = (names: readonly string[]): string => getOwn(labels, names.find(name => getOwn(labels, name) !== undefined) ?? '') ?? ''
   return `${find(regionLabels)}\u0000${find(zoneLabels)}`
 }

@@ -1,5 +1,6 @@
 // Budgets: the PodDisruptionBudgets, as preemption looks at them: it breaks as few as it can, and breaks them if it must.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { PodDisruptionBudget } from '../../kinds/index.js'
 import { matchesLabels, objectKey, type Selector, selectorOf } from '../../object/index.js'
 import type { PodInfo } from '../framework/pod-info.js'
@@ -47,5 +48,5 @@ export class Budgets {
 /** As upstream's preemption: an empty selector selects nothing here, though for evictions it selects all. */
 function covers({ selector, disrupted }: Budget, { labels, pod }: PodInfo): boolean {
   if (selector.requirements.length === 0 || !matchesLabels(selector, labels)) return false
-  return disrupted[pod.metadata.name ?? ''] === undefined && Object.keys(labels).length > 0
+  return getOwn(disrupted, pod.metadata.name ?? '') === undefined && Object.keys(labels).length > 0
 }

@@ -3,6 +3,7 @@
 // Selectors look at nothing but that. Pods of one ReplicaSet are one group, so what upstream counts pod by pod costs one match
 // a group. Terminating pods are groups of their own: spreading leaves them out, affinity does not.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { NodeInfo } from '../framework/node-info.js'
 import type { Labels, PodInfo } from '../framework/pod-info.js'
 
@@ -57,7 +58,7 @@ export class PodGroups {
       counts = new Map()
       group.counts.set(label, counts)
       for (const [{ facts }, pods] of group.nodes) {
-        const value = facts.labels[label] ?? ''
+        const value = getOwn(facts.labels, label) ?? ''
         counts.set(value, (counts.get(value) ?? 0) + pods)
       }
     }
@@ -80,13 +81,13 @@ export class PodGroups {
 
 function count({ counts }: PodGroup, { facts }: NodeInfo, pods: number): void {
   for (const [label, byValue] of counts) {
-    const value = facts.labels[label] ?? ''
+    const value = getOwn(facts.labels, label) ?? ''
     byValue.set(value, (byValue.get(value) ?? 0) + pods)
   }
 }
 
 function groupName({ labels, terminating }: PodInfo): string {
   let name = terminating ? '!' : ''
-  for (const key of Object.keys(labels).sort()) name += `${key}=${labels[key]},`
+  for (const key of Object.keys(labels).sort()) name += `${key}=${getOwn(labels, key)},`
   return name
 }

@@ -2,7 +2,7 @@
 
 import { type Destination, fetchFault, type SocketsProtocol } from '../../../io/sockets/index.js'
 import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'
-import { joinHostPort } from '../../../runtime/std/index.js'
+import { getOwn, joinHostPort } from '../../../runtime/std/index.js'
 import { type ApiClient, resources } from '../../client/index.js'
 import { endpointAt } from '../../network/index.js'
 import { type ExtenderSettings, extenderUrl } from '../config/extender-fields.js'
@@ -82,11 +82,11 @@ export class HttpExtender implements Extender {
     const left = new Set(names)
     const rejections = new Map<string, Rejection>()
     for (const { name } of nodes) {
-      const unresolvable = FailedAndUnresolvableNodes?.[name]
+      const unresolvable = getOwn(FailedAndUnresolvableNodes, name)
       if (!left.has(name))
         rejections.set(
           name,
-          rejection(unresolvable ?? FailedNodes?.[name] ?? 'node(s) filtered out by an extender', unresolvable === undefined)
+          rejection(unresolvable ?? getOwn(FailedNodes, name) ?? 'node(s) filtered out by an extender', unresolvable === undefined)
         )
     }
     return rejections

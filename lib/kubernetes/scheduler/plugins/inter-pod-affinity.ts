@@ -1,5 +1,6 @@
 // InterPodAffinity: pods that want to be near others or far from them, and others' wish to be far from this one.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import { matchesLabels } from '../../object/index.js'
 import type { Cluster } from '../cache/cluster.js'
 import type { NodeInfo } from '../framework/node-info.js'
@@ -29,7 +30,7 @@ class Topology {
   addAll(key: string, nodes: ReadonlyMap<NodeInfo, number>, amount: number): void {
     let values = this.#values.get(key)
     for (const [{ facts }, pods] of nodes) {
-      const value = facts.labels[key]
+      const value = getOwn(facts.labels, key)
       if (value === undefined) continue
       if (values === undefined) {
         values = new Map()
@@ -40,7 +41,7 @@ class Topology {
   }
 
   get(key: string, node: NodeInfo): number {
-    const value = node.facts.labels[key]
+    const value = getOwn(node.facts.labels, key)
     return value === undefined ? 0 : (this.#values.get(key)?.get(value) ?? 0)
   }
 
@@ -78,7 +79,7 @@ const affinityBy = (args: AffinityArgs): Plugin => ({
           antiAffinity.some(term => selects([term], event.before) && !selects([term], event.pod))
         )
       case 'nodeAdded':
-        return affinity.length === 0 || affinity.every(({ topologyKey }) => event.node.facts.labels[topologyKey] !== undefined)
+        return affinity.length === 0 || affinity.every(({ topologyKey }) => getOwn(event.node.facts.labels, topologyKey) !== undefined)
       case 'nodeUpdated':
         return event.node.facts.labels !== event.before.labels
       case 'namespaceUpdated':
@@ -108,7 +109,7 @@ function affinityFilter(pod: PodInfo, cluster: Cluster): FilterStart | undefined
   return {
     filter: node => {
       for (const { topologyKey } of affinity) {
-        if (node.facts.labels[topologyKey] === undefined) return affinityMismatch
+        if (getOwn(node.facts.labels, topologyKey) === undefined) return affinityMismatch
         if (!isFirst && wanted.get(topologyKey, node) <= 0) return affinityMismatch
       }
       for (const { topologyKey } of antiAffinity) if (shunned.get(topologyKey, node) > 0) return antiAffinityMismatch

@@ -1,6 +1,7 @@
 // PodTopologySpread: keeps copies of a pod evenly over zones, nodes or whatever a label names. Pods without constraints of their
 // own are spread by defaults, if they are somebody's copies: over nodes (maxSkew 3) and zones (maxSkew 5), or as its arguments say.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { Fields } from '../../object/index.js'
 import { matchesLabels, type Selector } from '../../object/index.js'
 import type { Cluster } from '../cache/cluster.js'
@@ -92,7 +93,7 @@ function isHelpedBy(event: ClusterEvent, pod: PodInfo, required: readonly Spread
       if (!hasKeys(facts.labels, required) && !hasKeys(event.before.labels, required)) return false
       return required.some(
         constraint =>
-          facts.labels[constraint.topologyKey] !== event.before.labels[constraint.topologyKey] ||
+          getOwn(facts.labels, constraint.topologyKey) !== getOwn(event.before.labels, constraint.topologyKey) ||
           counts(constraint, pod, facts) !== counts(constraint, pod, event.before)
       )
     }
@@ -113,7 +114,7 @@ function spreadFilter(pod: PodInfo, cluster: Cluster, constraints: readonly Spre
   const rules = constraints.map(constraint => {
     const found: Domains = new Map()
     const eligible = ({ facts }: NodeInfo): boolean => hasKeys(facts.labels, constraints) && counts(constraint, pod, facts)
-    for (const node of cluster.nodes) if (eligible(node)) found.set(node.facts.labels[constraint.topologyKey] as string, 0)
+    for (const node of cluster.nodes) if (eligible(node)) found.set(getOwn(node.facts.labels, constraint.topologyKey) as string, 0)
     const all = constraints.length === 1 && countsAll(constraint, pod)
     addMatches(found, constraint, pod, cluster, all ? undefined : eligible)
     // Too few domains: the emptiest is one that does not exist yet.
@@ -124,7 +125,7 @@ function spreadFilter(pod: PodInfo, cluster: Cluster, constraints: readonly Spre
   return {
     filter: ({ facts }) => {
       for (const { key, found, countMax } of rules) {
-        const value = facts.labels[key]
+        const value = getOwn(facts.labels, key)
         if (value === undefined) return missingLabel
         if ((found.get(value) ?? 0) > countMax) return skewed
       }
@@ -208,7 +209,9 @@ function addMatches(
   }
   for (const group of matchingGroups(selector, namespace, cluster)) {
     if (eligible === undefined) for (const [value, count] of cluster.groups.countsBy(group, topologyKey)) add(value, count)
-    else for (const [node, count] of group.nodes) if (node.index >= 0 && eligible(node)) add(node.facts.labels[topologyKey] ?? '', count)
+    else
+      for (const [node, count] of group.nodes)
+        if (node.index >= 0 && eligible(node)) add(getOwn(node.facts.labels, topologyKey) ?? '', count)
   }
 }
 
@@ -257,6 +260,6 @@ const countsAll = ({ honorAffinity, honorTaints }: SpreadConstraint, { nodeAffin
   !honorTaints && !(honorAffinity && nodeAffinity !== undefined)
 
 function hasKeys(labels: Labels, constraints: readonly SpreadConstraint[]): boolean {
-  for (const { topologyKey } of constraints) if (labels[topologyKey] === undefined) return false
+  for (const { topologyKey } of constraints) if (getOwn(labels, topologyKey) === undefined) return false
   return true
 }

@@ -1,5 +1,6 @@
 // VolumeZone: a volume that is labelled with a zone or a region is used there alone, by nodes that say where they are.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { PersistentVolume } from '../../kinds/index.js'
 import { type Plugin, rejection } from '../framework/plugin.js'
 import type { Labels } from '../framework/pod-info.js'
@@ -12,7 +13,8 @@ const places = [
   ['topology.kubernetes.io/region', 'failure-domain.beta.kubernetes.io/region']
 ] as const
 
-const placeOf = (labels: Labels | undefined, [name, old]: (typeof places)[number]): string | undefined => labels?.[name] ?? labels?.[old]
+const placeOf = (labels: Labels | undefined, [name, old]: (typeof places)[number]): string | undefined =>
+  getOwn(labels, name) ?? getOwn(labels, old)
 
 export const volumeZone: Plugin = {
   name: 'VolumeZone',

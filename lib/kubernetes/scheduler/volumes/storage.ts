@@ -1,5 +1,6 @@
 // Storage: the claims, volumes and classes that the scheduler knows of, and which volumes it has promised to pods that are being bound.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '../../kinds/index.js'
 import { compareQuantities, quantity } from '../../object/index.js'
 import { claimNameOf, classNameOf, isClaimedBy, isDelayed, isFullyBound, keyOf, matchingVolume } from '../../volumes/index.js'
@@ -90,7 +91,7 @@ export class Storage {
     if (itsClass === undefined || itsClass.provisioner === noProvisioner) return none
     const { allowedTopologies = [] } = itsClass
     const matches = ({ matchLabelExpressions = [] }: (typeof allowedTopologies)[number]): boolean =>
-      matchLabelExpressions.every(({ key = '', values = [] }) => values.includes(labels[key] ?? ''))
+      matchLabelExpressions.every(({ key = '', values = [] }) => values.includes(getOwn(labels, key) ?? ''))
     if (allowedTopologies.length > 0 && !allowedTopologies.some(matches)) return none
     return this.capacities.hasRoom(claim, itsClass, labels) ? undefined : 'node(s) did not have enough free storage'
   }

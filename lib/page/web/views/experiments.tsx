@@ -5,6 +5,7 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import type { Check, GivenExperiment, Progress, Report } from '../../../proof/experiment/index.js'
 import { probeLines } from '../../../proof/probe/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import { textLengthMax } from '../../actions/index.js'
 import { duration } from '../../views/index.js'
 import type { Play } from '../play.js'
@@ -35,7 +36,7 @@ function ExperimentsView({ play }: { readonly play: Play }) {
   const isLive = play.source.kind === 'live'
   usePolling(isLive ? followReal : undefined)
   const { value: file } = chosen
-  const given = { file, text: drafts.value[file] ?? files[file] ?? '', files }
+  const given = { file, text: getOwn(drafts.value, file) ?? getOwn(files, file) ?? '', files }
   return (
     <div class="experiments">
       <section>

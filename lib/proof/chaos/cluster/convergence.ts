@@ -11,6 +11,7 @@ import type {
   Service
 } from '../../../kubernetes/kinds/index.js'
 import { type ApiObject, objectKey } from '../../../kubernetes/object/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import { type KeptObjects, managedKinds, managedMissing } from './managed/index.js'
 import { mayLive } from './promises/index.js'
 
@@ -110,7 +111,9 @@ function endpointsMissing({ services, slices, endpoints, pods }: ClusterState): 
   for (const service of services) {
     const selector = Object.entries(service.spec.selector ?? {})
     if (selector.length === 0) continue
-    const selected = pods.filter(pod => selector.every(([key, value]) => pod.metadata.labels?.[key] === value) && isTrue(pod, 'Ready'))
+    const selected = pods.filter(
+      pod => selector.every(([key, value]) => getOwn(pod.metadata.labels, key) === value) && isTrue(pod, 'Ready')
+    )
     const wanted = joined(selected.map(pod => pod.status?.podIP ?? ''))
     const own = slices.filter(slice => slice.metadata.labels?.['kubernetes.io/service-name'] === nameOf(service))
     const ready = own.flatMap(slice => slice.endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false)

@@ -4,6 +4,8 @@
 // with a prefix such as `configmaps/default/` is what a list or a watch is about. Resource versions are ordered: they are revisions of
 // one store. Kubernetes promises that order to clients from 1.35 on; here it is what makes the reference.
 
+import { getOwn } from '../../../runtime/std/index.js'
+
 export type ApiVerb = 'get' | 'list' | 'create' | 'update' | 'patch' | 'delete'
 
 /** What is kept of an object as somebody was shown it. */
@@ -32,7 +34,7 @@ export interface ApiState {
 export type ApiSelector = Readonly<Record<string, string>>
 
 export const selects = (selector: ApiSelector | undefined, { labels }: ApiState): boolean =>
-  selector === undefined || Object.entries(selector).every(([name, value]) => labels[name] === value)
+  selector === undefined || Object.entries(selector).every(([name, value]) => getOwn(labels, name) === value)
 
 export type ApiOutcome =
   | { readonly kind: 'object'; readonly state: ApiState }

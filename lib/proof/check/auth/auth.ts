@@ -5,6 +5,7 @@
 // A token that a member does not know is no violation: members forget them when they start again. Nor is one whose user's rights a member
 // looked up too early, and that is told so (`auth revision old`).
 
+import { getOwn } from '../../../runtime/std/index.js'
 import { type Guarantee, guarantees, type Violation, violation, violationsMax } from '../guarantee.js'
 import { describeAuthOperation } from './excerpt.js'
 import type { AuthAccess, AuthCaller, AuthChangeOperation, AuthHistory, AuthLogin, AuthOperation, AuthQueryOperation } from './history.js'
@@ -190,7 +191,7 @@ class Judge {
 
   /** The last change by then that is about that user, one of its roles, or whether auth is on. */
   #causeOf(operation: AuthOperation, name: string | undefined, was: AuthState | undefined, until: AuthPlace): KnownOperation | undefined {
-    const roles = name === undefined ? [] : (was?.users[name]?.roles ?? [])
+    const roles = name === undefined ? [] : (getOwn(was?.users, name)?.roles ?? [])
     return this.#order.known
       .filter(one => one !== operation && placeOf(one) <= until && one.kind === 'change' && isAbout(one, name, roles))
       .sort((a, b) => placeOf(b) - placeOf(a) || b.invokedUs - a.invokedUs)[0]
@@ -207,11 +208,11 @@ function isAbout({ change }: AuthChangeOperation, name: string | undefined, role
 function rightsOf({ isEnabled, users, roles }: AuthState, name: string | undefined): string {
   if (!isEnabled) return 'auth was off'
   if (name === undefined) return 'auth was on'
-  const user = users[name]
+  const user = getOwn(users, name)
   if (user === undefined) return `there was no user ${name}`
   const of = user.roles.map(
     role =>
-      `${role} (${(roles[role] ?? []).map(({ access, key, end }) => `${access} ${key}${end === undefined ? '' : `..${end}`}`).join(', ')})`
+      `${role} (${(getOwn(roles, role) ?? []).map(({ access, key, end }) => `${access} ${key}${end === undefined ? '' : `..${end}`}`).join(', ')})`
   )
   return `${name} had ${of.length === 0 ? 'no role' : of.join(', ')}`
 }
@@ -225,13 +226,14 @@ function endsTokens(one: KnownOperation, name: string): boolean {
 
 function loginBroken({ name, password, outcome }: AuthLogin, states: readonly Placed[]): Guarantee | undefined {
   const some = (is: (state: AuthState) => boolean): boolean => states.some(([, { state }]) => is(state))
-  const isRight = ({ isEnabled, users }: AuthState): boolean => isEnabled && users[name] !== undefined && users[name].password === password
+  const isRight = ({ isEnabled, users }: AuthState): boolean =>
+    isEnabled && getOwn(users, name) !== undefined && getOwn(users, name)?.password === password
   if (outcome?.ok === true) return some(isRight) ? undefined : guarantees.authLogin
   switch (outcome?.error.code) {
     case 'auth failed':
       return some(state => !isRight(state)) ? undefined : guarantees.authRightPassword
     case 'no password user':
-      return some(({ users }) => users[name]?.password === undefined) ? undefined : guarantees.authRightPassword
+      return some(({ users }) => getOwn(users, name)?.password === undefined) ? undefined : guarantees.authRightPassword
     case 'auth not enabled':
       return some(({ isEnabled }) => !isEnabled) ? undefined : guarantees.authReason
     default:
@@ -248,7 +250,7 @@ function requestBroken(operation: AuthChangeOperation | AuthQueryOperation, stat
   if (!reasons.includes(code)) return undefined
   const isSo = (state: AuthState): boolean => {
     if (isEntitled(state)) return refusedAs(operation, state) === code
-    return code === 'permission denied' || (code === 'user not found' && state.users[caller?.user ?? ''] === undefined)
+    return code === 'permission denied' || (code === 'user not found' && getOwn(state.users, caller?.user ?? '') === undefined)
   }
   if (some(isSo)) return undefined
   return code === 'permission denied' ? guarantees.authAllowed : guarantees.authReason
@@ -258,7 +260,7 @@ function entitled(operation: AuthChangeOperation | AuthQueryOperation, { user }:
   if (operation.kind === 'query') {
     const { query } = operation
     if (query.type === 'status' || (query.type === 'user' && query.name === user)) return true
-    if (query.type === 'role' && user !== undefined && state.users[user]?.roles.includes(query.name) === true) return true
+    if (query.type === 'role' && user !== undefined && getOwn(state.users, user)?.roles.includes(query.name) === true) return true
   }
   return user !== undefined && isRoot(state, user)
 }
@@ -269,6 +271,6 @@ function refusedAs(operation: AuthChangeOperation | AuthQueryOperation, state: A
     return typeof made === 'string' ? made : undefined
   }
   const { query } = operation
-  if (query.type === 'user') return state.users[query.name] === undefined ? 'user not found' : undefined
-  return query.type === 'role' && state.roles[query.name] === undefined ? 'role not found' : undefined
+  if (query.type === 'user') return getOwn(state.users, query.name) === undefined ? 'user not found' : undefined
+  return query.type === 'role' && getOwn(state.roles, query.name) === undefined ? 'role not found' : undefined
 }

@@ -2,6 +2,7 @@
 //
 // States are never changed: a change gives another one.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { StoreAuthChange, StorePermission } from '../../../store/storage/index.js'
 import type { AuthNeed } from './history.js'
 
@@ -31,7 +32,7 @@ export function changed(state: AuthState, change: StoreAuthChange): AuthState | 
       return state.isEnabled ? { ...state, isEnabled: false } : state
     case 'addRole':
       if (change.name === '') return 'role empty'
-      return state.roles[change.name] === undefined ? withRole(state, change.name, []) : 'role exists'
+      return getOwn(state.roles, change.name) === undefined ? withRole(state, change.name, []) : 'role exists'
     case 'deleteRole':
       return withoutRole(state, change.name)
     case 'grantPermission':
@@ -46,7 +47,7 @@ type UserChange = StoreAuthChange & { readonly type: 'addUser' | 'deleteUser' | 
 
 function withUser(state: AuthState, change: UserChange): AuthState | string {
   const name = 'user' in change ? change.user : change.name
-  const user = state.users[name]
+  const user = getOwn(state.users, name)
   const set = (next: AuthUser): AuthState => ({ ...state, users: { ...state.users, [name]: next } })
   if (change.type === 'addUser') {
     if (name === '') return 'user empty'
@@ -64,7 +65,7 @@ function withUser(state: AuthState, change: UserChange): AuthState | string {
     case 'changePassword':
       return set(user.password === undefined ? { ...user } : { ...user, password: change.password })
     case 'grantRole':
-      if (change.role !== root && state.roles[change.role] === undefined) return 'role not found'
+      if (change.role !== root && getOwn(state.roles, change.role) === undefined) return 'role not found'
       return user.roles.includes(change.role) ? state : set({ ...user, roles: [...user.roles, change.role].sort() })
     case 'revokeRole':
       return user.roles.includes(change.role)
@@ -81,7 +82,7 @@ const withRole = (state: AuthState, name: string, permissions: readonly StorePer
 /** With it goes what was granted of it. */
 function withoutRole(state: AuthState, name: string): AuthState | string {
   if (state.isEnabled && name === root) return 'invalid auth management'
-  if (state.roles[name] === undefined) return 'role not found'
+  if (getOwn(state.roles, name) === undefined) return 'role not found'
   const { [name]: _gone, ...roles } = state.roles
   const users = Object.entries(state.users).map(([user, own]) => [user, { ...own, roles: own.roles.filter(role => role !== name) }])
   return { ...state, roles, users: Object.fromEntries(users) as AuthState['users'] }
@@ -91,7 +92,7 @@ function withPermission(
   state: AuthState,
   change: StoreAuthChange & { readonly type: 'grantPermission' | 'revokePermission' }
 ): AuthState | string {
-  const own = state.roles[change.role]
+  const own = getOwn(state.roles, change.role)
   if (own === undefined) return 'role not found'
   const { key, end } = change.type === 'grantPermission' ? change.permission : change
   const others = own.filter(one => one.key !== key || (one.end ?? '') !== (end ?? ''))
@@ -104,14 +105,14 @@ const byKeys = (a: StorePermission, b: StorePermission): number => {
   return (a.end ?? '') < (b.end ?? '') ? -1 : 1
 }
 
-export const isRoot = ({ users }: AuthState, name: string): boolean => users[name]?.roles.includes(root) === true
+export const isRoot = ({ users }: AuthState, name: string): boolean => getOwn(users, name)?.roles.includes(root) === true
 
 /** Whether a user may do all of that, with all its roles together. */
 export function isPermitted(state: AuthState, name: string, needs: readonly AuthNeed[]): boolean {
-  const user = state.users[name]
+  const user = getOwn(state.users, name)
   if (user === undefined) return false
   if (isRoot(state, name)) return true
-  const permissions = user.roles.flatMap(role => state.roles[role] ?? [])
+  const permissions = user.roles.flatMap(role => getOwn(state.roles, role) ?? [])
   return needs.every(need => {
     const ranges = permissions.filter(({ access }) => access === 'readwrite' || access === need.access).map(rangeOf)
     return isCovered(rangeOf(need), ranges)

@@ -4,6 +4,7 @@
 // revision grow by one, but for turning auth on, which happens within one. So an acknowledged change has its place, and only a revision that no
 // answer claims needs a search: one of the changes whose answer was lost made it. All that may have are followed; what was told later leaves few.
 
+import { getOwn } from '../../../runtime/std/index.js'
 import type { AuthChangeOperation, AuthHistory, AuthOperation, AuthQueryOperation } from './history.js'
 import { isInDoubtOf } from './history.js'
 import { type AuthState, authStateText, changed, noAuth } from './model.js'
@@ -259,9 +260,9 @@ function isAnswered({ query, outcome }: AuthQueryOperation & KnownOperation, sta
     case 'roles':
       return isSame(roles, Object.keys(state.roles).sort())
     case 'user':
-      return isSame(roles, state.users[query.name]?.roles)
+      return isSame(roles, getOwn(state.users, query.name)?.roles)
     case 'role':
-      return isSame(permissions?.map(permissionText), state.roles[query.name]?.map(permissionText))
+      return isSame(permissions?.map(permissionText), getOwn(state.roles, query.name)?.map(permissionText))
   }
 }
 

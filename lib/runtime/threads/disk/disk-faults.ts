@@ -2,6 +2,7 @@
 // that of its machine when it writes. It then fails with the error that the file system would give, so the same code deals with both.
 
 import { type DiskCondition, machineOf } from '../../actor/index.js'
+import { getOwn } from '../../std/index.js'
 import type { Directory } from '../directory.js'
 
 /** By machine. */
@@ -13,7 +14,7 @@ const name = 'disks'
 export const setDisks = (directory: Pick<Directory, 'publish'>, disks: Disks): Promise<void> => directory.publish(name, disks)
 
 export const diskConditionOf = (published: ReadonlyMap<string, unknown>, owner: string): DiskCondition | undefined =>
-  (published.get(name) as Disks | undefined)?.[machineOf(owner)]
+  getOwn(published.get(name) as Disks | undefined, machineOf(owner))
 
 export function throwIfFull(condition: DiskCondition | undefined): void {
   if (condition?.isFull === true) throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })

@@ -1,5 +1,6 @@
 // Date: date(1) on the cluster's clock: strftime(3), and the ways to name a time that scripts use.
 
+import { getOwn } from '../../../../runtime/std/index.js'
 import { Failure, trying, unsupported } from '../system/failures.js'
 import { parseOptions } from '../system/options.js'
 import type { Program } from '../system/process.js'
@@ -86,7 +87,7 @@ export function parseTime(given: string, nowMs: number, zone?: string): number {
   rest = rest.slice((iso ?? written ?? '').length)
   for (let step = stepForm.exec(rest); step !== null; step = stepForm.exec(rest)) {
     const [all, word, count = '1', unit = 'day', ago] = step
-    const named = { now: 0, today: 0, yesterday: -1, tomorrow: 1, next: 1, last: -1 }[word ?? count]
+    const named = getOwn({ now: 0, today: 0, yesterday: -1, tomorrow: 1, next: 1, last: -1 }, word ?? count)
     const steps = (named ?? Number(count.replaceAll(' ', ''))) * (ago === undefined ? 1 : -1)
     if (unit === 'month' || unit === 'year') time.setUTCMonth(time.getUTCMonth() + steps * (unit === 'year' ? 12 : 1))
     else time.setTime(time.getTime() + steps * (unitsMs[unit] ?? 0))

@@ -1,5 +1,6 @@
 // Processes: programs that list processes and send them signals: ps, kill, pgrep, pkill, killall and pidof.
 
+import { getOwn } from '../../../../runtime/std/index.js'
 import { asLines, baseName, encoded } from '../system/bytes.js'
 import { Failure, unsupported } from '../system/failures.js'
 import { type Options, parseOptions } from '../system/options.js'
@@ -88,7 +89,7 @@ const ps: Program = async (process, args) => {
   const shown = (await listProcesses(process)).filter(({ pid }) => pids?.includes(pid) !== false)
   const wanted = (options.values('o').join(',') || 'pid,user,time,args').split(',').map(text => {
     const [name = '', title] = text.split('=')
-    const [head, width = 0] = columns[name] ?? []
+    const [head, width = 0] = getOwn(columns, name) ?? []
     if (head === undefined) throw unsupported(`the column ${name}`)
     return { name, head: title ?? head, width }
   })

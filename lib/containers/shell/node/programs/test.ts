@@ -1,5 +1,6 @@
 // Test: test(1) and expr(1): questions about files, strings and numbers.
 
+import { getOwn } from '../../../../runtime/std/index.js'
 import type { FileStat } from '../../../filesystem/index.js'
 import { Failure, unsupported } from '../system/failures.js'
 import type { Process, Program } from '../system/process.js'
@@ -30,8 +31,8 @@ const isBinary = (word = ''): boolean => /^([=!]?=|[<>]|-(eq|ne|[lg][te]|nt|ot|e
 export async function askUnary(process: Process, operator: string, operand: string): Promise<boolean> {
   if (operator === '-n' || operator === '-z') return (operand === '') === (operator === '-z')
   if (operator === '-t') return process.files.get(Number(operand))?.terminal !== undefined
-  const bits = accessBits[operator]
-  const question = ofFiles[operator]
+  const bits = getOwn(accessBits, operator)
+  const question = getOwn(ofFiles, operator)
   if (bits === undefined && question === undefined) throw unsupported(`the operator ${operator}`)
   const found = await process.stat(operand, operator !== '-h' && operator !== '-L')
   return found !== undefined && (question?.(found, process) ?? process.fs.allows(process.path(operand), bits ?? 0))

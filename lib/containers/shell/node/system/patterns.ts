@@ -2,6 +2,7 @@
 //
 // Guarantee: a match takes time in proportion to the text times the pattern, however many stars there are.
 
+import { getOwn } from '../../../../runtime/std/index.js'
 import { lowerCase, upperCase } from './bytes.js'
 import { searchable } from './regex.js'
 
@@ -58,7 +59,9 @@ export const hasWildcards = (source: string): boolean => /[*?]|\[.+\]/s.test(sou
 
 function membership(members: string): (char: string) => boolean {
   const tests = [...members.matchAll(/\[:(\w+):\]|\\?(.)(?:-\\?(.))?/gs)].map(([, name, from = '', to = from]) =>
-    name === undefined ? (char: string) => char >= from && char <= to : (char: string) => characterClasses[name]?.test(char) === true
+    name === undefined
+      ? (char: string) => char >= from && char <= to
+      : (char: string) => getOwn(characterClasses, name)?.test(char) === true
   )
   return char => tests.some(test => test(char))
 }

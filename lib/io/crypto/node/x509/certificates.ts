@@ -13,6 +13,7 @@ import {
   X509Certificate
 } from 'node:crypto'
 import { isIP, isIPv4 } from 'node:net'
+import { getOwn } from '../../../../runtime/std/index.js'
 import type { CertificateOrder } from '../../index.js'
 import {
   bits,
@@ -175,8 +176,8 @@ export const periodOf = (fromMs: number, untilMs: number): Period => ({
 
 /** One that names none would allow nothing. */
 export function usageExtensions(usages: readonly string[]): readonly Buffer[] {
-  const uses = usages.flatMap(usage => keyUsages[usage] ?? [])
-  const extended = usages.filter(usage => purposes[usage] !== undefined)
+  const uses = usages.flatMap(usage => getOwn(keyUsages, usage) ?? [])
+  const extended = usages.filter(usage => getOwn(purposes, usage) !== undefined)
   return [
     ...(uses.length === 0 ? [] : [extension(ids.keyUsage, flags(uses), true)]),
     ...(extended.length === 0 ? [] : [extension(ids.extendedKeyUsage, purposesOf(extended))])

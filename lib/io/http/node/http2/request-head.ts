@@ -2,6 +2,8 @@
 //
 // As Go's server, it takes a value with spaces at its ends, which 8.2.1 would refuse: Go's client sends them as it is given them.
 
+import { setOwn } from '../../../../runtime/std/index.js'
+
 const pseudo = 58 // `:`
 const singles: ReadonlySet<string> = new Set(['authorization', 'content-length', 'content-type', 'host', 'user-agent', 'from', 'referer'])
 const ofConnection: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade'])
@@ -42,14 +44,14 @@ export class RequestHead {
     this.#hasFields = true
     if (!fieldName.test(name) || ofConnection.has(name) || (name === 'te' && value !== 'trailers')) this.#isMalformed = true
     else if (name === 'content-length' && (!/^\d+$/.test(value) || (this.headers[name] ?? value) !== value)) this.#isMalformed = true
-    else if (name !== '__proto__') this.#put(name, value)
+    else this.#put(name, value)
   }
 
   #put(name: string, value: string): void {
     const { headers } = this
     const known = headers[name]
     // Every object has a `constructor`.
-    if (typeof known !== 'string') headers[name] = value
+    if (typeof known !== 'string') setOwn(headers, name, value)
     else if (name === 'cookie')
       headers[name] = `${known}; ${value}` // 8.2.3
     else if (!singles.has(name)) {
@@ -57,7 +59,7 @@ export class RequestHead {
       this.repeated ??= {}
       const values = this.repeated[name]
       if (Array.isArray(values)) values.push(value)
-      else this.repeated[name] = [known, value]
+      else setOwn(this.repeated, name, [known, value])
     }
   }
 

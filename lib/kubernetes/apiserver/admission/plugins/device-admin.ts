@@ -1,6 +1,7 @@
 // DeviceAdmin: who asks for devices that others have (`adminAccess`) needs a namespace that is labelled for it (upstream's strategies of
 // ResourceClaim and ResourceClaimTemplate).
 
+import { getOwn } from '../../../../runtime/std/index.js'
 import { namespaceKind, type ResourceClaim, type ResourceClaimTemplate } from '../../../kinds/index.js'
 import { type ApiObject, errors, field } from '../../../object/index.js'
 import { findEntry } from '../../storage/lookup.js'
@@ -16,7 +17,7 @@ export const deviceAdmin: Plugin = {
     const at = object === undefined ? -1 : asked(object)
     if (object === undefined || at === -1) return
     const namespace = yield* findEntry(reader, namespaceKind, object.metadata.namespace ?? '')
-    if (namespace?.object().metadata.labels?.[label] === 'true') return
+    if (getOwn(namespace?.object().metadata.labels, label) === 'true') return
     const why = `admin access to devices requires the \`${label}: true\` label on the containing namespace`
     const fault = field.forbidden(`spec.devices.requests[${at}].adminAccess`, why)
     throw errors.invalid({ group: 'resource.k8s.io', kind: kinds[call.target.resource] ?? '' }, object.metadata.name ?? '', [fault])

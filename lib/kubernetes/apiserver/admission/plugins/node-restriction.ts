@@ -2,6 +2,7 @@
 // node what would bring it pods that are not meant for it.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import { getOwn } from '../../../../runtime/std/index.js'
 import type { Node, Pod } from '../../../kinds/index.js'
 import { type ApiObject, errors, semanticEqual } from '../../../object/index.js'
 import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
@@ -68,7 +69,7 @@ type Labels = Readonly<Record<string, string>>
 
 /** Labels that differ and are not a kubelet's to give: those of Kubernetes by which pods of others find their nodes. */
 function foreignLabels(labels: Labels = {}, before: Labels = {}): string[] {
-  const changed = Object.keys({ ...labels, ...before }).filter(key => labels[key] !== before[key])
+  const changed = Object.keys({ ...labels, ...before }).filter(key => getOwn(labels, key) !== getOwn(before, key))
   return changed.filter(key => isWithin(key, ['kubernetes.io', 'k8s.io']) && !isKubelets(key)).sort()
 }
 

@@ -1,6 +1,7 @@
 // PodTopologyLabels: a pod has the zone and the region of its node as labels, so that its containers can be told where they are
 // (plugin/pkg/admission/podtopologylabels).
 
+import { getOwn } from '../../../../runtime/std/index.js'
 import { nodeKind, type Pod } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
 import { findEntry } from '../../storage/lookup.js'
@@ -18,7 +19,7 @@ export const podTopologyLabels: Plugin = {
     const name = target?.kind === 'Node' ? target.name : spec?.nodeName
     if (object === undefined || name === undefined || name === '') return
     const labels = (yield* findEntry(reader, nodeKind, name))?.labels ?? {}
-    const known = copied.filter(label => labels[label] !== undefined)
+    const known = copied.filter(label => getOwn(labels, label) !== undefined)
     if (known.length === 0) return
     const { metadata } = object as ApiObject
     metadata.labels = { ...metadata.labels, ...Object.fromEntries(known.map(label => [label, labels[label] as string])) }

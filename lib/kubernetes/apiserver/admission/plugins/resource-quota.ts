@@ -4,6 +4,7 @@
 // exceeds it, and what fails takes nothing. What is deleted or over gives back in the same way. A controller counts anew.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import { getOwn, setOwn } from '../../../../runtime/std/index.js'
 import { type ResourceQuota, resourceQuotaKind } from '../../../kinds/index.js'
 import { type ApiObject, addQuantities, compareQuantities, formatQuantity, quantity, subtractQuantities } from '../../../object/index.js'
 import { countsFor, type Usage, unstated, usageOf } from '../../../usage/index.js'
@@ -89,8 +90,8 @@ function changesOf(context: PluginContext, admission: Admission): readonly Chang
     if (delta.size === 0) return []
     const used = { ...quota.status?.used }
     for (const [name, amount] of delta) {
-      const sum = addQuantities(quantity(used[name] ?? '0'), amount)
-      used[name] = formatQuantity(sum.nano < 0n ? { ...sum, nano: 0n } : sum)
+      const sum = addQuantities(quantity(getOwn(used, name) ?? '0'), amount)
+      setOwn(used, name, formatQuantity(sum.nano < 0n ? { ...sum, nano: 0n } : sum))
     }
     return [{ entry, value: format.encode({ ...quota, status: { ...quota.status, used } } as ApiObject) }]
   })
@@ -130,17 +131,19 @@ function check(quota: ResourceQuota, delta: Usage, admission: Admission): void {
     const faults = unstated(object as Parameters<typeof unstated>[0], Object.keys(hard))
     if (faults !== undefined) throw refuse(`failed quota: ${name}: must specify ${faults}`)
   }
-  const unknown = [...delta.keys()].filter(resource => used[resource] === undefined).sort()
+  const unknown = [...delta.keys()].filter(resource => getOwn(used, resource) === undefined).sort()
   if (unknown.length > 0) throw refuse(`status unknown for quota: ${name}, resources: ${unknown.join(',')}`)
   const exceeded = [...delta].filter(([resource, more]) => {
-    const sum = addQuantities(quantity(used[resource] ?? '0'), more)
-    return more.nano > 0n && compareQuantities(sum, quantity(hard[resource] ?? '0')) > 0
+    const sum = addQuantities(quantity(getOwn(used, resource) ?? '0'), more)
+    return more.nano > 0n && compareQuantities(sum, quantity(getOwn(hard, resource) ?? '0')) > 0
   })
   if (exceeded.length === 0) return
   exceeded.sort(([a], [b]) => (a < b ? -1 : 1))
   const list = (amount: (entry: (typeof exceeded)[number]) => string): string =>
     exceeded.map(entry => `${entry[0]}=${amount(entry)}`).join(',')
   const requested = list(([, more]) => formatQuantity(more))
-  const taken = list(([resource]) => used[resource] ?? '0')
-  throw refuse(`exceeded quota: ${name}, requested: ${requested}, used: ${taken}, limited: ${list(([resource]) => hard[resource] ?? '0')}`)
+  const taken = list(([resource]) => getOwn(used, resource) ?? '0')
+  throw refuse(
+    `exceeded quota: ${name}, requested: ${requested}, used: ${taken}, limited: ${list(([resource]) => getOwn(hard, resource) ?? '0')}`
+  )
 }

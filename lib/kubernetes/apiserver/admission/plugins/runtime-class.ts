@@ -1,6 +1,7 @@
 // RuntimeClass: what a pod's runtime costs and where it is there become the pod's own.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
+import { getOwn } from '../../../../runtime/std/index.js'
 import { type Pod, type RuntimeClass, runtimeClassKind } from '../../../kinds/index.js'
 import { field, semanticEqual } from '../../../object/index.js'
 import { findEntry } from '../../storage/lookup.js'
@@ -46,7 +47,7 @@ function* fillIn(reader: CacheReader, pod: Pod): Flow<void> {
   }
   if (overhead?.podFixed !== undefined) spec.overhead = overhead.podFixed
   for (const [key, value] of Object.entries(scheduling?.nodeSelector ?? {})) {
-    const own = spec.nodeSelector?.[key]
+    const own = getOwn(spec.nodeSelector, key)
     if (own !== undefined && own !== value) {
       const why = `conflict: runtimeClass.scheduling.nodeSelector[${key}] = ${value}; pod.spec.nodeSelector[${key}] = ${own}`
       throw refusedPod(pod, why)

@@ -1,5 +1,6 @@
 // Baseline: the rules that keep pods from what is known to give away a node (k8s.io/pod-security-admission/policy).
 
+import { getOwn } from '../../../../runtime/std/index.js'
 import type { Container, Pod, PodSpec } from '../../../kinds/index.js'
 import { type Check, containersOf, counted, fault, listed, quoted, setBy, sorted } from './check.js'
 
@@ -115,7 +116,7 @@ export const baselineChecks: readonly Check[] = [
     check: ({ metadata, spec }) => {
       const keys = ['seccomp.security.alpha.kubernetes.io/pod', ...containersOf(spec).map(({ name }) => seccompPrefix + name)]
       const wrong = [...new Set(keys)].flatMap(key => {
-        const value = metadata?.annotations?.[key]
+        const value = getOwn(metadata?.annotations, key)
         return value === undefined || /^(runtime\/default$|docker\/default$|localhost\/)/.test(value)
           ? []
           : `${key}=${JSON.stringify(value)}`

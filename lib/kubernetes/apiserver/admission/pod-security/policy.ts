@@ -1,6 +1,7 @@
 // Policy: how safe a namespace wants its pods: a level and the version whose rules count, for what is refused, warned of, and
 // written into the audit log (k8s.io/pod-security-admission/api).
 
+import { getOwn } from '../../../../runtime/std/index.js'
 import { type FieldError, field } from '../../../object/index.js'
 
 export type Level = 'privileged' | 'baseline' | 'restricted'
@@ -47,7 +48,7 @@ function standardOf(labels: Labels, mode: string, otherwise: Level, faults: Fiel
     faults.push(field.invalid(`metadata.labels[${name}]`, value, why))
   }
   let { level, minor } = usual
-  const levelText = labels[prefix + mode]
+  const levelText = getOwn(labels, prefix + mode)
   if (isLevel(levelText)) level = levelText
   else if (levelText !== undefined) {
     refuse(prefix + mode, levelText, `must be one of ${levels.join(', ')}`)

@@ -1,5 +1,6 @@
 // Claims: what a token of an OpenID Connect provider says, and the user that it makes (apiserver, plugin/pkg/authenticator/token/oidc).
 
+import { getOwn, setOwn } from '../../../../runtime/std/index.js'
 import { compileSettingExpression, type SettingExpression } from '../../../cel/index.js'
 import type { IssuerSettings, Mapping } from '../configuration.js'
 import type { User } from '../user.js'
@@ -21,11 +22,11 @@ export function userOfClaims(settings: IssuerSettings, claims: Claims): User {
   const extra: Record<string, readonly string[]> = jti.length === 0 ? {} : { 'authentication.kubernetes.io/credential-id': jti }
   for (const { key, expression } of settings.extra) {
     const values = textsOf(evaluated(expression, 'claims', claims))
-    if (values.length > 0) extra[key] = values
+    if (values.length > 0) setOwn(extra, key, values)
   }
   const groups = settings.groups === undefined ? [] : textsOf(partOf(settings.groups, claims))
   const user = { name, groups, ...(uid !== '' && { uid }), ...(Object.keys(extra).length > 0 && { extra }) }
-  for (const { claim, value } of settings.requiredClaims) if (claims[claim] !== value) throw new Error(`required claim ${claim}`)
+  for (const { claim, value } of settings.requiredClaims) if (getOwn(claims, claim) !== value) throw new Error(`required claim ${claim}`)
   for (const { expression, message } of settings.claimRules)
     if (evaluated(expression, 'claims', claims) !== true) throw new Error(message || expression)
   const shown = { username: name, uid, groups, extra }
@@ -36,7 +37,7 @@ export function userOfClaims(settings: IssuerSettings, claims: Claims): User {
 
 function partOf(mapping: Mapping, claims: Claims): unknown {
   if ('expression' in mapping) return evaluated(mapping.expression, 'claims', claims)
-  const value = claims[mapping.claim]
+  const value = getOwn(claims, mapping.claim)
   if (typeof value === 'string') return mapping.prefix + value
   return Array.isArray(value) ? value.map(one => mapping.prefix + textOf(one)) : value
 }

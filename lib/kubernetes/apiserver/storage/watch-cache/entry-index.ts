@@ -1,6 +1,6 @@
 // EntryIndex: the objects under one prefix, by their value of one label or field, in the order of their keys.
 
-import { addTo, firstPlace } from '../../../../runtime/std/index.js'
+import { addTo, firstPlace, getOwn } from '../../../../runtime/std/index.js'
 import type { Entry } from './entry.js'
 
 export interface Indexed {
@@ -54,8 +54,7 @@ export class EntryIndex {
   #valueOf(entry: Entry): string | undefined {
     const { of, name } = this.#by
     if (of === 'field') return entry.field(name)
-    const { labels } = entry
-    return labels !== undefined && Object.hasOwn(labels, name) ? labels[name] : undefined
+    return getOwn(entry.labels, name)
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { controlPort } from '../../../../io/control/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import { getOwn } from '../../../../runtime/std/index.js'
 import { type OwnPlural, ownGroup, ownNames, ownVersion } from '../../../names/index.js'
 import {
   type ApiObject,
@@ -100,5 +101,5 @@ export function selectorOf({ query, target }: OwnCall): (object: OwnObject) => b
   return ({ metadata: { name = '', labels: its }, status }) =>
     (target.name === '' || target.name === name) &&
     matchesLabels(labels.selector, its) &&
-    matchesFields(fields.selector, { field: field => ({ 'metadata.name': name, 'status.state': String(status?.state) })[field] })
+    matchesFields(fields.selector, { field: field => getOwn({ 'metadata.name': name, 'status.state': String(status?.state) }, field) })
 }

@@ -1,5 +1,6 @@
 // Scaling: a custom object seen as a Scale, by the paths its definition names.
 
+import { getOwn } from '../../../../runtime/std/index.js'
 import { type ApiObject, type FieldError, field, goType, isMap, setOwn } from '../../../object/index.js'
 import type { ScaleMapping } from '../../kind.js'
 import type { DefinitionScale } from '../definition.js'
@@ -28,7 +29,7 @@ export function scaleAt({ specReplicasPath = '', statusReplicasPath = '', labelS
     setReplicas: (object, replicas) => {
       let part = object as unknown as Record<string, unknown>
       for (const name of path.slice(0, -1)) {
-        if (!isMap(part[name])) setOwn(part, name, {})
+        if (!isMap(getOwn(part, name))) setOwn(part, name, {})
         part = part[name] as Record<string, unknown>
       }
       setOwn(part, path.at(-1) ?? '', replicas)

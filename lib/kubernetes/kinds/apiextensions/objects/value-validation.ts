@@ -3,6 +3,7 @@
 // Of several alternatives none of which holds, the faults of that which holds most are told, so what holds is counted as upstream counts it.
 // What was wrong before and has not changed is no fault of an update (apiextensions-apiserver, pkg/apiserver/validation/ratcheting.go).
 
+import { getOwn } from '../../../../runtime/std/index.js'
 import { deepEqual, type FieldError, field, isMap, writeJson } from '../../../object/index.js'
 import { isKnownFormat, isOfFormat } from './formats.js'
 import type { ObjectSchema, ValueRules } from './object-schema.js'
@@ -241,7 +242,7 @@ interface Attempt {
   readonly faults: readonly FieldError[]
 }
 
-const keysOf = (item: Readonly<Record<string, unknown>>, keys: readonly string[]): string => writeJson(keys.map(key => item[key]))
+const keysOf = (item: Readonly<Record<string, unknown>>, keys: readonly string[]): string => writeJson(keys.map(key => getOwn(item, key)))
 
 /** Of several with the same keys, the first. */
 function byKeys(list: readonly unknown[], keys: readonly string[]): ReadonlyMap<string, unknown> {

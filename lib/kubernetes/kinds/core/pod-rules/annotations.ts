@@ -1,5 +1,6 @@
 // Annotations: those of a pod that mean something to Kubernetes. Most are older ways to say what fields say today.
 
+import { getOwn } from '../../../../runtime/std/index.js'
 import type { ObjectMeta } from '../../../object/index.js'
 import type { Faults } from '../../faults.js'
 import { int32Max } from '../../validation.js'
@@ -63,9 +64,9 @@ export function checkProfilesAgree(faults: Faults, annotations: Annotations | un
   for (const [list, containers] of Object.entries(lists)) {
     containers?.forEach(({ name, securityContext }, index) => {
       const path = `${list}[${index}].securityContext`
-      const seccomp = annotations[seccompPrefix + name]
+      const seccomp = getOwn(annotations, seccompPrefix + name)
       if (seccomp !== undefined) compare(faults, `${path}.seccompProfile`, securityContext?.seccompProfile, seccomp, 'seccomp')
-      const appArmor = annotations[appArmorPrefix + name]
+      const appArmor = getOwn(annotations, appArmorPrefix + name)
       if (appArmor === undefined || spec.os?.name === 'windows') return
       compare(
         faults,

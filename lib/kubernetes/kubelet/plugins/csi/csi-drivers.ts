@@ -7,7 +7,7 @@
 import type { FoldersProtocol } from '../../../../io/folders/index.js'
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../../runtime/actor/index.js'
-import { decodeBase64 } from '../../../../runtime/std/index.js'
+import { decodeBase64, setOwn } from '../../../../runtime/std/index.js'
 import { type ApiClient, type ClientContext, isNotFound, resources } from '../../../client/index.js'
 import type { CSIDriver, SecretReference } from '../../../kinds/index.js'
 import { attachmentName, hexHash, isAttached, uniqueVolumeName } from '../../../volumes/index.js'
@@ -276,7 +276,7 @@ export class CsiDrivers implements PluginHandler {
     for (const { audience = '', expirationSeconds } of tokenRequests) {
       const token = yield* requestToken(this.#options, pod, audience, expirationSeconds)
       if (token === undefined) throw new Fault(`${plugin}: mounter.SetUpAt failed to get service accoount token attributes: no token`)
-      tokens[audience] = token
+      setOwn(tokens, audience, token)
     }
     return { ...facts, 'csi.storage.k8s.io/serviceAccount.tokens': JSON.stringify(tokens) }
   }

@@ -1,6 +1,7 @@
 // CsiNodeEntry: says in the API which drivers of volumes a node has: in its CSINode, and at the Node (upstream's nodeinfomanager).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
+import { getOwn } from '../../../../runtime/std/index.js'
 import { type ApiClient, isAlreadyExists, isNotFound, resources } from '../../../client/index.js'
 import type { CSINodeDriver, Node } from '../../../kinds/index.js'
 import type { NodeInfo } from './messages.js'
@@ -44,7 +45,7 @@ export class CsiNodeEntry {
     if (!found.ok) return found.error.message
     const { labels = {} } = found.value.metadata
     for (const [key, value] of Object.entries(topology)) {
-      const is = labels[key] ?? value
+      const is = getOwn(labels, key) ?? value
       if (is !== value)
         return `detected topology value collision: driver reported "${key}":"${value}" but existing label is "${key}":"${is}"`
     }

@@ -8,6 +8,7 @@ import { frameOf, type GrpcCall, type GrpcProtocol, grpcCodes } from '../../../.
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import type { TextFilesProtocol } from '../../../../io/text-files/index.js'
 import { ask, type Flow, open, type Ref, type Running, sleep } from '../../../../runtime/actor/index.js'
+import { setOwn } from '../../../../runtime/std/index.js'
 import type { ClientContext } from '../../../client/index.js'
 import type { Container, Pod } from '../../../kinds/index.js'
 import { objectsInAll } from '../../static-pods/manifests.js'
@@ -248,7 +249,7 @@ export class DevicePlugins implements PluginHandler {
         const ready = yield* this.#calls.ask(plugin.socket, deviceMethods.preStart, { devicesIds: devices }, callTimeoutMs)
         if (!ready.ok) return `device plugin PreStartContainer rpc failed with err: ${ready.error.detail}`
       }
-      for (const { key, value } of gifts.envs) env[key] = value
+      for (const { key, value } of gifts.envs) setOwn(env, key, value)
       cdi.push(...gifts.cdiDevices.map(device => device.name))
     }
     if (cdi.length === 0) return env

@@ -6,6 +6,7 @@
 
 import type { Pod, PodDisruptionBudget } from '../../../../kubernetes/kinds/index.js'
 import { isConditionTrue, matchesLabels, parseTime, selectorOf } from '../../../../kubernetes/object/index.js'
+import { getOwn } from '../../../../runtime/std/index.js'
 import type { RunViolation } from '../../run.js'
 import { type Changes, type Keeping, violationsMax } from './promise.js'
 
@@ -45,7 +46,7 @@ function judge(
     const old = before?.metadata.uid === state?.metadata.uid ? before : undefined
     before = state
     if (state === undefined || state.status === undefined) continue
-    const isCharge = Object.keys(disruptedPods).some(name => old?.status?.disruptedPods?.[name] !== disruptedPods[name])
+    const isCharge = Object.keys(disruptedPods).some(name => getOwn(old?.status?.disruptedPods, name) !== getOwn(disruptedPods, name))
     if (isCharge) {
       const had = old?.status?.disruptionsAllowed ?? 0
       if (had < 1 || disruptionsAllowed !== had - 1)
@@ -100,7 +101,7 @@ function chargesOf(
     }
     const { disruptedPods = {} } = state?.status ?? {}
     for (const [name, time] of Object.entries(disruptedPods)) {
-      if (known[name] === time) continue
+      if (getOwn(known, name) === time) continue
       const uid = current.get(`pods/${namespace}/${name}`) ?? ''
       if ((ends.get(uid) ?? Number.POSITIVE_INFINITY) - (parseTime(time) ?? 0) < confirmedWithinMs)
         charges.push({ revision, budget: key, uid })

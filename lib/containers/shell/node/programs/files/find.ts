@@ -1,5 +1,6 @@
 // Find: find(1), with the tests and actions that scripts use. It visits the names of a directory in sorted order.
 
+import { getOwn } from '../../../../../runtime/std/index.js'
 import { baseName, encoded, unescaped } from '../../system/bytes.js'
 import { spawn } from '../../system/executables.js'
 import { Failure, trying, unsupported } from '../../system/failures.js'
@@ -178,7 +179,7 @@ class Search {
 
   async #ofFile(name: string, value: () => string): Promise<Test | undefined> {
     const process = this.#process
-    const bits = accessBits[name]
+    const bits = getOwn(accessBits, name)
     if (bits !== undefined) return ({ path }) => process.fs.allows(process.path(path), bits)
     if (name === '-empty')
       return async ({ path, stat }) => (stat.isDirectory ? (await process.list(path)).length === 0 : stat.isFile && stat.size === 0)

@@ -1,5 +1,6 @@
 // Dumps: commands of the simulated shell that show bytes: hexdump, od, xxd.
 
+import { getOwn } from '../../../../../runtime/std/index.js'
 import { fromBuffer, toBuffer } from '../../system/bytes.js'
 import { Failure, trying, unsupported } from '../../system/failures.js'
 import { type Options, parseOptions, parseSize } from '../../system/options.js'
@@ -91,9 +92,9 @@ async function od(process: Process, args: readonly string[]): Promise<void> {
   const options = parseOptions(args, 'A|address-radix= t|format= N|read-bytes= j|skip-bytes= v x o b d s c')
   const asked = options.value('t') ?? short[options.last(...Object.keys(short)) ?? 'o'] ?? ''
   const type = /^[xoud]$/.test(asked) ? `${asked}4` : asked
-  if (type !== 'c' && widths[type] === undefined) throw new Failure(`invalid type string '${asked}'`)
+  if (type !== 'c' && getOwn(widths, type) === undefined) throw new Failure(`invalid type string '${asked}'`)
   const { bytes, skipped } = await bytesOf(process, options, 'j', 'N')
-  const radix = radixes[options.value('A') ?? 'o']
+  const radix = getOwn(radixes, options.value('A') ?? 'o')
   const place = (at: number): string => (radix === undefined ? '' : (skipped + at).toString(radix).padStart(radix === 16 ? 6 : 7, '0'))
   let said = ''
   for (let at = 0; at < bytes.length; at += rowBytes) said += `${place(at)}${cells(bytes.subarray(at, at + rowBytes), type)}\n`

@@ -1,5 +1,6 @@
 // Filters: programs that change text line by line or byte by byte: cut, tr, uniq, rev, tac, paste and envsubst.
 
+import { getOwn } from '../../../../../runtime/std/index.js'
 import { asLines, lowerCase, unescaped } from '../../system/bytes.js'
 import { Failure, trying } from '../../system/failures.js'
 import { parseOptions } from '../../system/options.js'
@@ -47,7 +48,7 @@ function setOf(text: string): string[] {
     ([, name, filler, from = '', to]) => {
       if (filler !== undefined) return [plain(filler)]
       if (name !== undefined)
-        return allBytes.filter(char => (characterClasses[name] ?? fail(`invalid character class '${name}'`)).test(char))
+        return allBytes.filter(char => (getOwn(characterClasses, name) ?? fail(`invalid character class '${name}'`)).test(char))
       if (to !== undefined && plain(to) < plain(from)) fail(`range-endpoints of '${from}-${to}' are in reverse collating sequence order`)
       return allBytes.filter(char => char >= plain(from) && char <= plain(to ?? from))
     }
