@@ -89,7 +89,7 @@ export * as errors from './status.js'
 export { StatusError } from './status.js'
 export { difference, type FieldSet, hasPath, intersection, isEmptySet, pathTexts } from './structured-merge/index.js'
 export * from './table.js'
-export { zoneOffsetMinutes } from './time-zone.js'
+export { zoneNameFault, zoneOffsetMinutes } from './time-zone.js'
 export { formatMicroTime, formatTime, parseTime } from './timestamp.js'
 export { faultsInOrder, findDuplicateFields, mayHaveDuplicates } from './validate-duplicates.js'
 export {

@@ -1,9 +1,41 @@
-// Time zones: how far a zone's clocks are ahead of UTC, by its name in the IANA database.
+// Time zones: which names Go's time.LoadLocation accepts on Linux, and how far a zone's clocks are ahead of UTC.
+
+import { getOwn } from '../../runtime/std/index.js'
+import { zoneNamesByDirectory } from './time-zone-names.js'
+
+/** The tzdata package of Debian 12 repeats the database in these directories. */
+const copyPrefix = /^(?:posix|right)\//
+
+/** Returns the error of time.LoadLocation, or undefined if it accepts the name. */
+export function zoneNameFault(zone: string): string | undefined {
+  if (zone === '' || zone === 'Local' || zone === 'posixrules') return undefined
+  if (zone.includes('..') || /^[/\\]/.test(zone)) return 'time: invalid location name'
+  let directory = ''
+  const parts = zone.replace(copyPrefix, '').split('/')
+  for (const [at, part] of parts.entries()) {
+    const isZone = getOwn(zoneNamesByDirectory, directory)?.split(/\s+/).includes(part)
+    if (isZone) return at === parts.length - 1 ? undefined : 'not a directory'
+    directory = at === 0 ? part : `${directory}/${part}`
+    if (!Object.hasOwn(zoneNamesByDirectory, directory)) return `unknown time zone ${zone}`
+  }
+  return 'is a directory'
+}
+
+/** Zones with the same clocks today, for valid names that Intl lacks in some or all versions of Node. The cluster's local time is UTC. */
+const substitutes = new Map([
+  ['Local', 'UTC'],
+  ['Factory', 'UTC'],
+  ['posixrules', 'America/New_York'],
+  ['America/Coyhaique', 'America/Punta_Arenas']
+])
 
 const formats = new Map<string, Intl.DateTimeFormat>()
 const formatsMax = 64
 
-/** At that moment, in minutes; undefined: there is no such zone. */
+/**
+ * Returns the offset at that moment, or undefined for an unknown zone. It also accepts names that only Intl knows: earlier releases stored
+ * CronJobs with them, and those keep running. Check new input with `zoneNameFault`.
+ */
 export function zoneOffsetMinutes(zone: string, ms: number): number | undefined {
   if (zone === '' || zone === 'UTC') return 0
   const format = formats.get(zone) ?? formatOf(zone)
@@ -14,8 +46,9 @@ export function zoneOffsetMinutes(zone: string, ms: number): number | undefined 
 }
 
 function formatOf(zone: string): Intl.DateTimeFormat | undefined {
+  const name = zone.replace(copyPrefix, '')
   try {
-    const format = new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset' })
+    const format = new Intl.DateTimeFormat('en-US', { timeZone: substitutes.get(name) ?? name, timeZoneName: 'longOffset' })
     if (formats.size >= formatsMax) formats.clear()
     formats.set(zone, format)
     return format

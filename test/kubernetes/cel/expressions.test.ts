@@ -48,6 +48,7 @@ const holding: Readonly<Record<string, readonly string[]>> = {
   'times, which are read in UTC': [
     'self.time == timestamp("2025-01-31T11:00:00.5Z") && self.time.getHours() == 11 && self.time.getHours("+01:00") == 12',
     'self.time.getDate() == 31 && self.time.getDayOfMonth() == 30 && self.time.getMonth() == 0 && self.time.getDayOfWeek() == 5',
+    'self.time.getHours("Local") == 11 && self.time.getHours("-00:120") == 9',
     'self.time.getDayOfYear() == 30 && self.time.getMilliseconds() == 500 && self.time.getHours("America/New_York") == 6',
     'self.duration == duration("62m") && self.duration.getMinutes() == 62 && string(duration("1h2m3.5s")) == "3723.5s"',
     'self.time + duration("24h") - self.time == duration("1440m") && string(self.time) == "2025-01-31T12:00:00.5+01:00"'
@@ -96,6 +97,8 @@ const wrong: readonly (readonly [rule: string, fault: string])[] = [
   ['["a"].sum() == 1', "found no matching overload for 'sum' applied to 'list(string).()'"],
   ['other(1)', "undeclared reference to 'other' (in container '')"],
   ['lists.range(3) == []', "undeclared reference to 'lists'"],
+  ['self.time.getHours("PST") == 3', 'unknown time zone PST'],
+  ['self.time.getHours("a:00") == 3', 'strconv.Atoi: parsing "a": invalid syntax'],
   ['self.int', 'cel expression must evaluate to a bool'],
   ['[1, "a"] == []', "ERROR: <input>:1:5: expected type 'int' but found 'string'"],
   ['self.int.all(x, true)', "expression of type 'int' cannot be range of a comprehension (must be list, map, or dynamic)"],

@@ -1,6 +1,6 @@
 // Times: the parts of timestamps and durations. Without a zone a timestamp is read in UTC.
 
-import { formatTime, parseTime, zoneOffsetMinutes } from '../../object/index.js'
+import { formatTime, parseTime, zoneNameFault, zoneOffsetMinutes } from '../../object/index.js'
 import { type Duration, Failure, type Timestamp, type Value } from '../values/value.js'
 import type { Library } from './signature.js'
 import { split } from './time-text.js'
@@ -62,10 +62,14 @@ export const times: Library = Object.fromEntries(
 
 /** `+02:00`, or the name of a zone, whose offset depends on the time. */
 function offsetMinutes(zone: string, ms: number): number | Failure {
-  const [, sign, hours, minutes] = /^([+-]?)(\d{1,2}):(\d{1,2})$/.exec(zone) ?? []
-  if (hours !== undefined) {
-    if (Number(minutes) > 59) return new Failure(`timezone offset minutes out of range [0, 59]: ${zone}`)
-    return (Number(hours) * 60 + Number(minutes)) * (sign === '-' ? -1 : 1)
+  const colon = zone.indexOf(':')
+  if (colon < 0) {
+    const fault = zoneNameFault(zone)
+    return (fault === undefined ? zoneOffsetMinutes(zone, ms) : undefined) ?? new Failure(fault ?? `unknown time zone ${zone}`)
   }
-  return zoneOffsetMinutes(zone, ms) ?? new Failure(`unknown time zone ${zone}`)
+  // cel-go 0.26 reads two integers and checks the range of neither. Six digits keep the result a valid date here.
+  const [hours, minutes] = [zone.slice(0, colon), zone.slice(colon + 1)]
+  const invalid = [hours, minutes].find(part => !/^[+-]?\d{1,6}$/.test(part))
+  if (invalid !== undefined) return new Failure(`strconv.Atoi: parsing ${JSON.stringify(invalid)}: invalid syntax`)
+  return Number(hours) * 60 + Number(minutes) * (zone.startsWith('-') ? -1 : 1)
 }

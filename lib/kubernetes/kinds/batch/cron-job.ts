@@ -14,7 +14,7 @@ import {
   type ObjectMeta,
   type ObjectReference,
   wideColumn,
-  zoneOffsetMinutes
+  zoneNameFault
 } from '../../object/index.js'
 import { containerCells, containerColumns } from '../apps/workload-validation.js'
 import { warnOfPodNames } from '../core/pod-warnings.js'
@@ -152,7 +152,6 @@ function checkTimeZone(faults: Faults, zone: string | undefined): void {
   if (isPath && zone.toLowerCase() === 'local') {
     faults.invalid('timeZone', zone, 'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones')
   }
-  // Go knows a zone of the machine by just this name.
-  if (isPath && (zone === 'Local' || zoneOffsetMinutes(zone, 0) !== undefined)) return
-  faults.invalid('timeZone', zone, `unknown time zone ${zone}`)
+  const fault = isPath ? zoneNameFault(zone) : `unknown time zone ${zone}`
+  if (fault !== undefined) faults.invalid('timeZone', zone, fault)
 }

@@ -2,6 +2,7 @@
 // upstream reads it with (github.com/robfig/cron).
 
 import { goDurationMs } from '../../../runtime/std/index.js'
+import { zoneNameFault } from '../../object/index.js'
 
 /** A time matches if each set has its part. Days: both have to match, unless both are said; then one is enough. */
 export interface Schedule {
@@ -45,6 +46,9 @@ const zonePrefix = /^(?:CRON_)?TZ=(\S*)/
 
 /** Undefined: it is a schedule. */
 export function scheduleFault(text: string): string | undefined {
+  const zone = zonePrefix.exec(text)?.[1] ?? ''
+  const zoneFault = zoneNameFault(zone)
+  if (zoneFault !== undefined) return `provided bad location ${zone}: ${zoneFault}`
   const schedule = parseSchedule(text)
   return typeof schedule === 'string' ? schedule : undefined
 }

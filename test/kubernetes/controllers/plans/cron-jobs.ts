@@ -64,6 +64,7 @@ t.test('whether to run now', async t => {
     ['several', cronJob({}, { active }), '11:00:00', '11:00:00', '12:00:00'],
     ['noted, but for its time', cronJob({}, { active: [{ name: 'c-29454420' }] }), '11:00:00', undefined, '12:00:00'],
     ['never', cronJob({ schedule: '0 0 31 2 *' }), '11:00:00', undefined, undefined, 'InvalidSchedule'],
+    ['a zone that an earlier release accepted', cronJob({ timeZone: 'PST' }), '11:00:00', '11:00:00', '12:00:00'],
     ['nowhere', cronJob({ timeZone: 'Europe/Nowhere' }), '11:00:00', undefined, undefined, 'UnknownTimeZone'],
     ['every so often', cronJob({ schedule: '@every 7m' }), '10:05:00', undefined, '10:07:30'],
     ['every so often, now', cronJob({ schedule: '@every 7m' }), '10:08:00', '10:07:30', '10:14:30']
