@@ -2,6 +2,7 @@
 //
 // `released/` has a folder for each, named after its commit: a data directory (three stores, two nodes, stopped cleanly; the keys are of a
 // throwaway authority) and a saved state of the same. `npm run test:long` adds what takes a process for each command.
+// `workloads.txt` lists the kind, name, uid and generation (or revision) of the workloads and pods in the saved state.
 
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -14,25 +15,30 @@ import { Etcd3 } from 'etcd3'
 import t, { type Test } from 'tap'
 import * as kabuki from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
+import * as actors from '../../lib/system/door/index.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 
 const released = fileURLToPath(new URL('../../../test/e2e/released/', import.meta.url))
 const read = (file: string): Buffer => readFileSync(path.join(released, file))
+const listIn = (file: string): string[] => read(file).toString().trim().split(/[,\n]/)
+const laterReleases = ['f9b3146d', '9facf667']
 const rarely = { timeout: 300_000, skip: process.env.KABUKI_LONG === undefined && 'runs in test:long' }
 const exported =
   'Chaos ClusterClock Codec Journal NotRunning Runtime callControl canListen claimAddresses claimDataDir controlSocketPath ensurePki freePort ' +
   'noFaults nodeAddress podCidr readFacts resumeClusterMs runWorker scaleMax serveControl serviceCidr syncedBytes undoUnsynced writeFacts writeKubeconfig'
 
 t.test('exported names', async t => {
-  for (const name of [...exported.split(' '), ...read('f9b3146d/exports.txt').toString().trim().split(',')]) t.ok(name in kabuki, name)
+  for (const name of [...exported.split(' '), ...laterReleases.flatMap(release => listIn(`${release}/exports.txt`))])
+    t.ok(name in kabuki, name)
+  for (const name of listIn('9facf667/exports-actors.txt')) t.ok(name in actors, name)
 })
 
 t.test('commands and their flags', rarely, async t => {
-  const lines = read('f9b3146d/commands.txt').toString().trim().split('\n')
+  const lines = [...new Set(laterReleases.flatMap(release => listIn(`${release}/commands.txt`)))]
   for (const name of lines.filter(line => !line.includes(' --'))) {
     const words = name === 'kabuki' ? [] : name.split(' ')
     const { stdout } = await runNode([command, ...words, '--help'])
-    t.ok(stdout.startsWith(['Usage: kabuki', ...words, ''].join(' ')), name)
+    t.match(stdout, new RegExp(`^${['Usage: kabuki', ...words].join(' ')}[ |]`), name) // An alias follows a bar.
     const flags = lines.filter(line => line.startsWith(`${name} --`)).map(line => line.slice(name.length + 1))
     const offered: readonly string[] = stdout.match(/--[\w-]+/g) ?? []
     t.strictSame(
@@ -68,6 +74,44 @@ function restored(t: Test, release: string): Promise<TestCluster> {
   return started(t, restore, ['--stores', '1'])
 }
 
+// Workloads ------------------------------------------------------------------------------------------------
+
+/** Nothing rolls when the data is opened, replaced without a change, or labelled. */
+async function nothingRolls(t: Test, cluster: TestCluster, release: string): Promise<void> {
+  const client = new kabuki.Client(cluster.kubeconfig)
+  t.teardown(() => client.close())
+  const list = async (types: readonly string[]): Promise<kabuki.KubernetesObject[]> => {
+    const lists = types.map(type => client.list(path.posix.dirname(type), path.posix.basename(type), { namespace: 'shop' }))
+    return (await Promise.all(lists)).flat()
+  }
+  const workloads = ['apps/v1/Deployment', 'apps/v1/StatefulSet', 'apps/v1/ReplicaSet', 'batch/v1/CronJob']
+  const steps: Record<string, (url: string) => unknown> = {
+    opening: () => undefined,
+    'a replace': url => until('a replace meets no conflict', async () => client.request('PUT', url, await client.request('GET', url))),
+    'a label': url => client.request('PATCH', url, { metadata: { labels: { touched: 'yes' } } }, mergePatch)
+  }
+  for (const [what, step] of Object.entries(steps)) {
+    for (const { apiVersion, kind, metadata } of await list(workloads)) {
+      const url = `/apis/${apiVersion}/namespaces/shop/${kind.toLowerCase()}s/${metadata.name}`
+      await step(url)
+      if (kind !== 'CronJob') await reconciled(client, url)
+    }
+    const found = (await list([...workloads, 'apps/v1/ControllerRevision', 'v1/Pod']))
+      .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+      .filter(({ metadata }) => !metadata.name?.startsWith('yearly-')) // The CronJob of 9facf667 runs after each New Year.
+      .map(({ kind, metadata, revision }) => `${kind} ${metadata.name} ${metadata.uid} ${revision ?? metadata.generation ?? '-'}`)
+    t.strictSame(found.sort(), listIn(`${release}/workloads.txt`), `nothing rolls after ${what}`)
+  }
+}
+
+const mergePatch = 'application/merge-patch+json'
+
+/** Removes `observedGeneration` and waits until it is back. A controller that wants a new revision has created it by then. */
+async function reconciled(client: kabuki.Client, url: string): Promise<void> {
+  await client.request('PATCH', `${url}/status`, { status: { observedGeneration: null } }, mergePatch)
+  await until(`${url} is reconciled`, async () => (await client.request('GET', url)).status.observedGeneration > 0)
+}
+
 // fcfb5f8 --------------------------------------------------------------------------------------------------
 
 async function holds(t: Test, cluster: TestCluster): Promise<void> {
@@ -83,6 +127,7 @@ async function holds(t: Test, cluster: TestCluster): Promise<void> {
     items.some(({ metadata }) => metadata.deletionTimestamp !== undefined && metadata.finalizers?.length > 0),
     'what a finalizer holds'
   )
+  await nothingRolls(t, cluster, 'fcfb5f8')
 }
 
 t.test('fcfb5f8: a data directory', { timeout: 300_000 }, async t => {
@@ -101,40 +146,64 @@ t.test('fcfb5f8: a data directory', { timeout: 300_000 }, async t => {
 
 t.test('fcfb5f8: a saved state', rarely, async t => holds(t, await restored(t, 'fcfb5f8')))
 
-// f9b3146d -------------------------------------------------------------------------------------------------
+// f9b3146d and 9facf667 ------------------------------------------------------------------------------------
 
-async function holdsShop(t: Test, cluster: TestCluster): Promise<void> {
+/** What differs between the data of the two releases. */
+const shops = {
+  f9b3146d: {
+    largeHash: '0c34f6b4fe48ee5cd6fa243176017f148dfa1efb71a22cb1b2068db04a27fd2b',
+    objects: {
+      'Till/first': { spec: { coins: 3, name: 'front' } },
+      'CronJob/yearly': { spec: { schedule: '0 0 1 1 *', suspend: true } },
+      'Role/reader': { rules: [{ resources: ['tills'], verbs: ['get'] }] },
+      'RoleBinding/reader': { subjects: [{ name: 'ann' }] }
+    }
+  },
+  '9facf667': {
+    largeHash: '6a6a66a69c1bee0953483f84654bea349d4a1d5853be582a0b2e53f228e011ef',
+    objects: {
+      'Till/first': { spec: { coins: 3 } },
+      'CronJob/yearly': { spec: { schedule: '0 0 1 1 *', suspend: false } },
+      'Role/till-reader': { rules: [{ resources: ['tills'], verbs: ['get'] }] },
+      'RoleBinding/ann': { subjects: [{ name: 'ann' }] }
+    }
+  }
+}
+
+async function holdsShop(t: Test, cluster: TestCluster, release: keyof typeof shops): Promise<void> {
   const { items } = await cluster.get('-n', 'shop', 'tills,secrets,configmaps,cronjobs,statefulsets,rolebindings,roles,pvc,pods')
   const named = Object.fromEntries(items.map(item => [`${item.kind}/${item.metadata.name}`, item]))
   t.hasStrict(named, {
-    'Till/first': { spec: { coins: 3, name: 'front' } },
+    ...shops[release].objects,
     'Secret/password': { data: { word: btoa('sesame') } },
     'ConfigMap/settings': { data: { colour: 'blue' } },
-    'CronJob/yearly': { spec: { schedule: '0 0 1 1 *', suspend: true } },
     'StatefulSet/ledger': { spec: { replicas: 2 } },
-    'Role/reader': { rules: [{ resources: ['tills'], verbs: ['get'] }] },
-    'RoleBinding/reader': { subjects: [{ name: 'ann' }] },
     'PersistentVolumeClaim/data-ledger-0': { status: { phase: 'Bound' } },
     'PersistentVolumeClaim/data-ledger-1': { status: { phase: 'Bound' } },
     'Pod/keeper': { spec: { nodeName: 'worker-1' } }
   })
   const large = createHash('sha256').update(named['ConfigMap/large'].data['big.txt']).digest('hex')
-  t.equal(large, '0c34f6b4fe48ee5cd6fa243176017f148dfa1efb71a22cb1b2068db04a27fd2b')
+  t.equal(large, shops[release].largeHash)
+  await nothingRolls(t, cluster, release)
 }
 
-t.test('f9b3146d: a data directory, with its volumes', { timeout: 300_000 }, async t => {
-  const cluster = await unpacked(t, 'f9b3146d')
-  await holdsShop(t, cluster)
+async function holdsVolumes(t: Test, cluster: TestCluster): Promise<void> {
   const said = (pod: string, script: string): Promise<string> =>
     until(`${pod} runs`, () => cluster.kubectlOk('-n', 'shop', 'exec', pod, '--', 'sh', '-c', script))
   const script = 'cd /data; cat latest; readlink latest; stat -c "%a %u:%g" books/first books'
   for (const at of [0, 1]) t.equal(await said(`ledger-${at}`, script), `entry-${at}\nbooks/first\n640 7:8\n755 0:0\n`)
   t.equal(await said('keeper', 'cat /h/note'), 'on-the-node\n')
+}
+
+t.test('f9b3146d: a data directory, with its volumes', { timeout: 300_000 }, async t => {
+  const cluster = await unpacked(t, 'f9b3146d')
+  await holdsVolumes(t, cluster)
+  await holdsShop(t, cluster, 'f9b3146d')
 })
 
 t.test('f9b3146d: a saved state, whose claims are said to be empty', { timeout: 300_000 }, async t => {
   const cluster = await restored(t, 'f9b3146d')
-  await holdsShop(t, cluster)
+  await holdsShop(t, cluster, 'f9b3146d')
   const told = await until('both pods are told', async () => {
     const { items } = await cluster.get('-n', 'shop', 'events', '--field-selector', 'reason=VolumeDataMissing')
     return items.length === 2 && items
@@ -142,10 +211,50 @@ t.test('f9b3146d: a saved state, whose claims are said to be empty', { timeout: 
   t.match(told[0].message, /^volume "pvc-.*" is missing on the disk of worker-\d, and begins empty/)
 })
 
-t.test('f9b3146d: a trace', async t => {
+/** Reads a release's trace, and returns a function that counts its records of one kind. */
+function traceCounter(release: string): (kind: string) => number {
   const reader = new TraceReader()
-  const records = [...reader.take(gunzipSync(read('f9b3146d/run.trace.gz')).toString()), ...reader.end()]
-  const count = (kind: string): number => records.filter(({ what }) => what === kind).length
+  const records = [...reader.take(gunzipSync(read(`${release}/run.trace.gz`)).toString()), ...reader.end()]
+  return kind => records.filter(({ what }) => what === kind).length
+}
+
+t.test('f9b3146d: a trace', async t => {
+  const count = traceCounter('f9b3146d')
   t.strictSame(['actor', 'object', 'watch'].map(count), [110, 311, 133])
+  t.ok(count('message') > 0)
+})
+
+/** The path of every field, as jq writes it: `.actors[].state`. */
+function fieldsOf(value: unknown, at = ''): string[] {
+  if (typeof value !== 'object' || value === null) return [at]
+  return [at, ...Object.entries(value).flatMap(([name, part]) => fieldsOf(part, Array.isArray(value) ? `${at}[]` : `${at}.${name}`))]
+}
+
+t.test('9facf667: a data directory, with its volumes, its added node and the fields of its status', { timeout: 300_000 }, async t => {
+  const cluster = await unpacked(t, '9facf667')
+  await holdsVolumes(t, cluster)
+  await holdsShop(t, cluster, '9facf667')
+  const status = await cluster.status()
+  t.hasStrict(
+    status.actors.find(({ address }) => address === 'worker-3/kubelet'),
+    { state: 'running' }
+  )
+  await until(
+    'the status has every field',
+    async () => {
+      const fields = new Set(fieldsOf(JSON.parse(await cluster.kabukiOk('status', '-o', 'json'))))
+      const missing = listIn('9facf667/status-fields.txt').filter(field => !fields.has(field))
+      if (missing.length > 0) throw new Error(`it lacks ${missing.join(', ')}`)
+      return true
+    },
+    60_000
+  )
+})
+
+t.test('9facf667: a saved state', rarely, async t => holdsShop(t, await restored(t, '9facf667'), '9facf667'))
+
+t.test('9facf667: a trace', async t => {
+  const count = traceCounter('9facf667')
+  t.strictSame(['actor', 'object', 'load', 'note'].map(count), [674, 539, 1284, 14])
   t.ok(count('message') > 0)
 })
