@@ -12,6 +12,7 @@ import {
   dns1035Name,
   type IntOrString,
   nameColumn,
+  semanticEqual,
   wideColumn
 } from '../../object/index.js'
 import { defineKind, statusSubresource } from '../definition.js'
@@ -86,7 +87,7 @@ export const serviceKind: Kind<Service> = defineKind<Service>({
     if (service.spec.type === 'ExternalName') delete service.spec.internalTrafficPolicy
   },
   prepareForUpdate: (service, old) => {
-    service.status = old.status ?? { loadBalancer: {} }
+    service.status = { ...old.status, loadBalancer: (service.spec.type === 'LoadBalancer' && old.status?.loadBalancer) || {} }
     keepAllocations(service.spec, old.spec)
     dropTypeDependentFields(service.spec, old.spec)
     normalizeClusterIPs(service.spec, old.spec)
@@ -166,11 +167,11 @@ function keepAllocations(spec: ServiceSpec, old: ServiceSpec): void {
     if (old.ipFamilyPolicy !== undefined) spec.ipFamilyPolicy ??= old.ipFamilyPolicy
     if ((spec.ipFamilies ?? []).length === 0 && old.ipFamilies !== undefined) spec.ipFamilies = [...old.ipFamilies]
   }
-  if (hasNodePorts(spec) && hasNodePorts(old)) {
-    const known = new Map((old.ports ?? []).map(port => [`${port.protocol}/${port.port}`, port.nodePort]))
+  if (getsNodePorts(spec) && getsNodePorts(old)) {
+    const known = new Map((old.ports ?? []).map(port => [port.name, port.nodePort]))
     const used = new Set((spec.ports ?? []).map(port => port.nodePort))
     for (const port of spec.ports ?? []) {
-      const nodePort = known.get(`${port.protocol}/${port.port}`)
+      const nodePort = known.get(port.name)
       if (!port.nodePort && nodePort && !used.has(nodePort)) port.nodePort = nodePort
     }
   }
@@ -181,30 +182,34 @@ function keepAllocations(spec: ServiceSpec, old: ServiceSpec): void {
 
 /** What the new type has no use for goes, unless the client changed it at the same time. */
 function dropTypeDependentFields(spec: ServiceSpec, old: ServiceSpec): void {
+  const dropUnchanged = (...names: (keyof ServiceSpec)[]): void => {
+    if (names.every(name => spec[name] === undefined || semanticEqual(spec[name], old[name]))) for (const name of names) delete spec[name]
+  }
   if (old.type !== 'ExternalName' && spec.type === 'ExternalName') {
-    if (spec.clusterIP === old.clusterIP) delete spec.clusterIP
-    if ((spec.clusterIPs ?? []).join() === (old.clusterIPs ?? []).join()) delete spec.clusterIPs
-    delete spec.ipFamilies
-    delete spec.ipFamilyPolicy
+    dropUnchanged('clusterIP', 'clusterIPs')
+    dropUnchanged('ipFamilies')
+    dropUnchanged('ipFamilyPolicy')
   }
-  if (hasNodePorts(old) && !hasNodePorts(spec)) {
+  if (takesNodePorts(old) && !takesNodePorts(spec)) {
     const known = new Set((old.ports ?? []).map(port => port.nodePort))
-    for (const port of spec.ports ?? []) if (known.has(port.nodePort)) delete port.nodePort
+    if (spec.ports?.every(({ nodePort }) => !nodePort || known.has(nodePort))) for (const port of spec.ports) delete port.nodePort
   }
-  if (needsHealthPort(old) && !needsHealthPort(spec)) delete spec.healthCheckNodePort
+  if (needsHealthPort(old) && !needsHealthPort(spec)) dropUnchanged('healthCheckNodePort')
   if (old.type === 'LoadBalancer' && spec.type !== 'LoadBalancer') {
-    delete spec.allocateLoadBalancerNodePorts
-    delete spec.loadBalancerClass
+    dropUnchanged('allocateLoadBalancerNodePorts')
+    dropUnchanged('loadBalancerClass')
   }
   if (spec.type === 'ExternalName') delete spec.internalTrafficPolicy
-  if (isExternal(old) && !isExternal(spec) && spec.externalTrafficPolicy === old.externalTrafficPolicy) delete spec.externalTrafficPolicy
+  if (isExternal(old) && !isExternal(spec)) dropUnchanged('externalTrafficPolicy')
 }
 
 /** Reached from outside the cluster, in whichever way. */
 const isExternal = ({ type, externalIPs = [] }: ServiceSpec): boolean =>
   type === 'NodePort' || type === 'LoadBalancer' || (type === 'ClusterIP' && externalIPs.length > 0)
 
-const hasNodePorts = (spec: ServiceSpec): boolean =>
+const takesNodePorts = ({ type }: ServiceSpec): boolean => type === 'NodePort' || type === 'LoadBalancer'
+
+const getsNodePorts = (spec: ServiceSpec): boolean =>
   spec.type === 'NodePort' || (spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts !== false)
 
 const needsHealthPort = (spec: ServiceSpec): boolean => spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local'
