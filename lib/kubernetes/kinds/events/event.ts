@@ -1,7 +1,7 @@
 // Event of events.k8s.io/v1: the newer view of the events that core/v1 stores.
 
 import { names } from '../../names/index.js'
-import type { ApiObject, ObjectReference } from '../../object/index.js'
+import { type ApiObject, type FieldError, type ObjectReference, semanticEqual } from '../../object/index.js'
 import {
   type Event,
   type EventSeries,
@@ -15,6 +15,7 @@ import {
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
+import { checkImmutable } from '../validation.js'
 
 /** events.k8s.io/v1 Event. */
 export interface EventsEvent extends ApiObject {
@@ -47,12 +48,11 @@ export const eventsEventKind: Kind<EventsEvent> = defineKind<EventsEvent>({
     event.deprecatedSource ??= {}
   },
   validate: event => validateEvent(toCoreEvent(event), 'reportingController'),
+  validateUpdate: (event, old) => validateChange(toCoreEvent(event), toCoreEvent(old)),
   // What the old API forgave (ValidateEventCreate).
   validateNew: event => {
     const faults = new Faults()
-    const { series } = event
-    if (series !== undefined && (series.count ?? 0) < 2) faults.invalid('series.count', '', 'should be at least 2')
-    if (series !== undefined) faults.needs('series.lastObservedTime', series.lastObservedTime)
+    faults.within('series', event.series, checkSeries)
     if (event.eventTime === undefined) faults.required('eventTime')
     if (event.type !== 'Normal' && event.type !== 'Warning') faults.invalid('type', '', `has invalid value: ${event.type ?? ''}`)
     if (event.deprecatedCount) faults.invalid('count', '', 'needs to be unset')
@@ -99,4 +99,35 @@ export function toEventsEvent({ reportingComponent, reportingInstance, ...rest }
 
 function renamed<T>(event: object, names: Readonly<Record<string, string>>): T {
   return Object.fromEntries(Object.entries(event).map(([name, value]) => [Object.hasOwn(names, name) ? names[name] : name, value])) as T
+}
+
+function checkSeries(faults: Faults, { count = 0, lastObservedTime }: EventSeries): void {
+  if (count < 2) faults.invalid('count', '', 'should be at least 2')
+  faults.needs('lastObservedTime', lastObservedTime)
+}
+
+const fixedFields = [
+  'involvedObject',
+  'reason',
+  'message',
+  'source',
+  'firstTimestamp',
+  'lastTimestamp',
+  'count',
+  'type',
+  'eventTime',
+  'action',
+  'related',
+  'reportingComponent',
+  'reportingInstance'
+] as const
+
+/** This API lets only the series and the metadata change. Errors name the fields as the core group does (ValidateEventUpdate). */
+function validateChange(event: Event, old: Event): readonly FieldError[] {
+  const faults = new Faults()
+  if (!semanticEqual(event.series, old.series)) faults.within('series', event.series, checkSeries)
+  for (const name of fixedFields) {
+    checkImmutable(faults, name === 'reportingComponent' ? 'reportingController' : name, event[name] || undefined, old[name] || undefined)
+  }
+  return faults.errors
 }
