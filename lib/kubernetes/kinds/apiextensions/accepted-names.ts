@@ -2,7 +2,13 @@
 // it (apiextensions-apiserver, pkg/controller/status/naming_controller.go). Pure.
 
 import { type Condition, deepEqual, field, findCondition } from '../../object/index.js'
-import { type CustomResourceDefinition, type DefinitionNames, type DefinitionStatus, withCondition } from './definition.js'
+import {
+  type CustomResourceDefinition,
+  type DefinitionNames,
+  type DefinitionStatus,
+  hasInvalidBundle,
+  withCondition
+} from './definition.js'
 
 /** The status once its names are judged; the same if nothing changes. `others`: the names that other definitions of its group have. */
 export function judgeNames(definition: CustomResourceDefinition, others: readonly DefinitionNames[], now: string): DefinitionStatus {
@@ -14,15 +20,17 @@ export function judgeNames(definition: CustomResourceDefinition, others: readonl
       ? { type: 'NamesAccepted', status: 'True', reason: 'NoConflicts', message: 'no conflicts found' }
       : { type: 'NamesAccepted', status: 'False', ...conflict }
   const before = findCondition(status.conditions, 'NamesAccepted')
-  if (before?.status === judged.status && before.message === judged.message && deepEqual(accepted, status.acceptedNames)) return status
-  const next = withCondition({ ...status, acceptedNames: accepted }, judged, now)
-  if (findCondition(status.conditions, 'Established')?.status === 'True') return next
-  const established: Condition =
-    conflict === undefined
-      ? { type: 'Established', status: 'True', reason: 'InitialNamesAccepted', message: 'the initial names have been accepted' }
-      : { type: 'Established', status: 'False', reason: 'NotAccepted', message: 'not all names are accepted' }
-  return withCondition(next, established, now)
+  const isSame = before?.status === judged.status && before.message === judged.message && deepEqual(accepted, status.acceptedNames)
+  const next = isSame ? status : withCondition({ ...status, acceptedNames: accepted }, judged, now)
+  const known = findCondition(status.conditions, 'Established')
+  const established = conflict !== undefined ? notAccepted : hasInvalidBundle(definition.spec) ? invalidBundle : namesAccepted
+  return known?.status === 'True' || known?.reason === established.reason ? next : withCondition(next, established, now)
 }
+
+const type = 'Established'
+const namesAccepted: Condition = { type, status: 'True', reason: 'InitialNamesAccepted', message: 'the initial names have been accepted' }
+const notAccepted: Condition = { type, status: 'False', reason: 'NotAccepted', message: 'not all names are accepted' }
+const invalidBundle: Condition = { type, status: 'False', reason: 'InvalidCABundle', message: 'The conversion webhook CABundle is invalid' }
 
 interface Judgement {
   readonly accepted: DefinitionNames

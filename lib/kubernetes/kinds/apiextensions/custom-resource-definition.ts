@@ -2,10 +2,10 @@
 
 import { names } from '../../names/index.js'
 import { createdColumn, formatTime, nameColumn, subdomainName } from '../../object/index.js'
-import { defineKind, keepMetadata, specChanged, statusSubresource } from '../definition.js'
+import { defineKind, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
 import type { Kind } from '../kind.js'
 import { type CustomResourceDefinition, cleanupFinalizer, type DefinitionSpec, type DefinitionStatus, withCondition } from './definition.js'
-import { definitionFaults, definitionUpdateFaults } from './definition-rules.js'
+import { definitionFaults, definitionStatusFaults, definitionUpdateFaults } from './definition-rules.js'
 import { definitionWarnings } from './definition-warnings.js'
 
 export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defineKind<CustomResourceDefinition>({
@@ -15,6 +15,7 @@ export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defi
     const isWanted = name === `${spec.names?.plural ?? ''}.${spec.group ?? ''}`
     return [...subdomainName(name, isPrefix), ...(isWanted ? [] : ['must be spec.names.plural+"."+spec.group'])]
   },
+  statusResets: nothingButStatus,
   subresources: [statusSubresource('CustomResourceDefinition')],
   allowUnconditionalUpdate: false,
   answersDeleted: true,
@@ -47,6 +48,7 @@ export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defi
     const service = spec.conversion.webhook?.clientConfig?.service
     if (service !== undefined) service.port ??= 443
     if (spec.preserveUnknownFields === false) delete spec.preserveUnknownFields
+    if (!definition.status?.storedVersions?.length) definition.status = withStorageVersion(definition.status ?? {}, spec)
   },
   prepareForCreate: definition => {
     definition.status = withStorageVersion({}, definition.spec)
@@ -54,13 +56,10 @@ export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defi
   prepareForUpdate: (definition, old) => {
     definition.status = withStorageVersion(old.status ?? {}, definition.spec)
   },
-  prepareForStatusUpdate: (definition, old) => {
-    definition.spec = old.spec
-    keepMetadata(definition, old, ['labels', 'annotations', 'ownerReferences'])
-  },
   generationChanged: specChanged,
   validate: definitionFaults,
   validateUpdate: definitionUpdateFaults,
+  validateStatusUpdate: definitionStatusFaults,
   warnings: definitionWarnings,
   columns: [nameColumn, createdColumn],
   cells: ({ metadata }) => [metadata.name ?? '', metadata.creationTimestamp ?? '']

@@ -16,6 +16,7 @@ import {
   type DefinitionScale,
   type DefinitionSpec,
   type DefinitionVersion,
+  hasInvalidBundle,
   isEstablished
 } from './definition.js'
 import { type JsonSchema, someSchema } from './json-schema.js'
@@ -51,9 +52,23 @@ export function definitionUpdateFaults({ spec }: CustomResourceDefinition, old: 
   if (isEstablished(old)) {
     checkImmutable(faults, 'scope', spec.scope, old.spec.scope)
     checkImmutable(faults, 'names.kind', spec.names?.kind, old.spec.names?.kind)
+    // A bundle that was never usable may stay, since tools inject the real one later.
+    if (hasInvalidBundle(spec) && !hasInvalidBundle(old.spec)) {
+      faults.invalid(
+        'conversion.webhookClientConfig.caBundle',
+        spec.conversion?.webhook?.clientConfig?.caBundle,
+        'unable to load root certificates: unable to parse bytes as PEM block'
+      )
+    }
   }
   checkImmutable(faults, 'group', spec.group, old.spec.group)
   checkImmutable(faults, 'names.plural', spec.names?.plural, old.spec.names?.plural)
+  return faults.errors
+}
+
+export function definitionStatusFaults({ status }: CustomResourceDefinition): readonly FieldError[] {
+  const faults = new Faults('status')
+  checkNames(faults, 'acceptedNames', status?.acceptedNames ?? {})
   return faults.errors
 }
 
@@ -155,6 +170,9 @@ function checkSchema(faults: Faults, name: string, given: DefinitionVersion['sch
 function wordsOf(schema: JsonSchema, path: string): readonly FieldError[] {
   const ofWords = schemaFaults(schema, path)
   if (ofWords.some(({ message }) => message.includes('nested deeper'))) return ofWords
+  if (ofWords.length === 0 && someSchema(schema, part => '$schema' in part, isPlain)) {
+    return [field.invalid(path, '', "OpenAPIV3Schema 'schema' is not supported")]
+  }
   const ofStructure = structuralFaults(schema, path)
   if (ofStructure.length > 0 || ofWords.length > 0) return [...ofStructure, ...ofWords]
   const ofDefaults = defaultFaults(schema, path)

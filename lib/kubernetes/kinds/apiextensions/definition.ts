@@ -1,6 +1,7 @@
 // Definition: a CustomResourceDefinition as plain data, and what is often asked of one.
 
 import { type ApiObject, type Condition, findCondition, isConditionTrue } from '../../object/index.js'
+import { pemBlocks } from '../certificates/request.js'
 import type { ConversionWebhook } from '../kind.js'
 import type { JsonSchema } from './json-schema.js'
 
@@ -87,4 +88,10 @@ export function withCondition(status: DefinitionStatus, condition: Condition, no
   const { conditions = [] } = status
   const told = { ...condition, lastTransitionTime }
   return { ...status, conditions: old === undefined ? [...conditions, told] : conditions.map(one => (one === old ? told : one)) }
+}
+
+/** Whether the conversion webhook has a CA bundle without a certificate, such as a placeholder. */
+export function hasInvalidBundle({ conversion }: DefinitionSpec): boolean {
+  const bundle = conversion?.webhook?.clientConfig?.caBundle ?? ''
+  return bundle !== '' && !pemBlocks(bundle).some(({ type }) => type === 'CERTIFICATE')
 }
