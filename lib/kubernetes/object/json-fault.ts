@@ -15,7 +15,7 @@ const endOfInput = 'unexpected end of JSON input'
 export function parseJson(text: string): unknown {
   let value: unknown
   try {
-    value = readJson(text)
+    value = readJson(withoutLoneSurrogates(text))
   } catch {
     throw new SyntaxError(new Scanner(text).fault())
   }
@@ -23,6 +23,12 @@ export function parseJson(text: string): unknown {
   if (fault !== undefined) throw new SyntaxError(fault)
   return value
 }
+
+const escapes = /\\u[dD][89abAB][\da-fA-F]{2}\\u[dD][c-fC-F][\da-fA-F]{2}|(\\u[dD][89a-fA-F][\da-fA-F]{2})|\\\\/g
+
+/** Go reads half a surrogate pair as U+FFFD. Text that came as UTF-8 can hold one only as an escape. */
+const withoutLoneSurrogates = (text: string): string =>
+  /\\u[dD]/.test(text) ? text.replace(escapes, (found, lone) => (lone === undefined ? found : '\\ufffd')) : text
 
 /** Undefined: it is an object, or null. */
 export function jsonFault(text: string): string | undefined {

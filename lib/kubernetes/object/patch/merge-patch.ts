@@ -16,6 +16,8 @@ export function applyMergePatch(target: Json, patch: Json): PatchResult {
 // RFC 7386 §2, MergePatch(Target, Patch), sharing what it does not change.
 function merge(target: Json | undefined, patch: Json, depth: number): Json {
   if (depth > patchDepthMax) throw new PatchFault(`patch is nested deeper than ${patchDepthMax}`, 400)
+  // Unlike the RFC, upstream's library also removes the nulls inside a list's items, unless the list replaces an object.
+  if (Array.isArray(patch) && !isMap(target)) return patch.map(item => merge(undefined, item, depth + 1))
   if (!isMap(patch)) return cloneJson(patch)
   const result: JsonObject = isMap(target) ? shallowCopy(target) : {}
   for (const [name, value] of Object.entries(patch)) {

@@ -56,9 +56,9 @@ class Merger {
     const old = Object.hasOwn(result, name) ? result[name] : undefined
     const replaced = strategies(schema).includes('replace')
     if (isMap(old) && isMap(value)) {
-      setOwn(result, name, replaced ? withoutDirectives(value) : this.map(old, value, schema, depth + 1))
+      setOwn(result, name, replaced ? verbatim(value) : this.map(old, value, schema, depth + 1))
     } else if (Array.isArray(old) && Array.isArray(value)) {
-      setOwn(result, name, strategies(schema).includes('merge') ? this.#list(old, value, schema, depth) : withoutDirectives(value))
+      setOwn(result, name, strategies(schema).includes('merge') ? this.#list(old, value, schema, depth) : verbatim(value))
     } else if (isDirected(value)) delete result[name]
     else setOwn(result, name, withoutDirectives(value))
   }
@@ -100,12 +100,14 @@ class Merger {
     const key = schema.patchMergeKey
     const items = [...old, ...patch]
     if (items.some(Array.isArray)) throw new PatchFault('lists of lists are not supported', 422)
+    if (new Set(items.map(item => (item === null ? 'null' : typeof item))).size > 1) {
+      throw new PatchFault(`list element types are not identical: ${goText([old, patch])}`, 500)
+    }
     if (!items.some(isMap)) return orderList([...new Set(items)], patch, old, undefined)
-    if (!items.every(isMap)) throw new PatchFault(`list element types are not identical: ${goText([old, patch])}`, 500)
     if (key === undefined) throw new PatchFault('cannot merge lists without merge key for type struct', 500)
     const item = schema.items ?? {}
     const merge: MergeItem = (a, b) => this.map(a, b, item, depth + 1)
-    return mergeLists(old as JsonObject[], patch as JsonObject[], key, merge, withoutDirectives)
+    return mergeLists(old as JsonObject[], patch as JsonObject[], key, merge, verbatim)
   }
 
   #resolve(schema: Schema): Schema {
@@ -169,7 +171,10 @@ const notAList = (value: Json): PatchFault =>
 const malformedOrder = (): PatchFault => new PatchFault('invalid patch format of setElementOrder list', 400)
 
 /** A patch's value where there is nothing to merge with: directives and nulls go, they have no meaning here. */
-const withoutDirectives = (value: Json): Json => (hasDirectives(value) ? cleaned(value) : value)
+const withoutDirectives = (value: Json): Json => (hasDirectives(value) ? cleaned(value, false) : value)
+
+/** A value that replaces another, or a new list item. Upstream leaves its nulls to the decoder, which makes zero values of them. */
+const verbatim = (value: Json): Json => (hasDirectives(value) ? cleaned(value, true) : value)
 
 function hasDirectives(value: Json): boolean {
   if (typeof value !== 'object' || value === null) return false
@@ -178,12 +183,12 @@ function hasDirectives(value: Json): boolean {
   return false
 }
 
-function cleaned(value: Json): Json {
-  if (Array.isArray(value)) return value.filter(item => !isDirected(item)).map(cleaned)
+function cleaned(value: Json, keepsNulls: boolean): Json {
+  if (Array.isArray(value)) return value.filter(item => !isDirected(item)).map(item => cleaned(item, keepsNulls))
   if (!isMap(value)) return value
   const result: JsonObject = {}
   for (const [name, child] of Object.entries(value)) {
-    if (child !== null && !isDirective(name) && !isDirected(child)) setOwn(result, name, cleaned(child))
+    if ((keepsNulls || child !== null) && !isDirective(name) && !isDirected(child)) setOwn(result, name, cleaned(child, keepsNulls))
   }
   return result
 }
