@@ -14,10 +14,11 @@ import {
   findCondition,
   nameColumn,
   pathSegmentFaults,
-  portFaults
+  portFaults,
+  validateNames
 } from '../../object/index.js'
 import { conditionStates } from '../conditions.js'
-import { defineKind, keepAllBeside, keepStatus, nothingButStatus, statusSubresource } from '../definition.js'
+import { defineKind, keepAllButStatus, keepMetadata, keepStatus, nothingButStatus, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 
@@ -55,8 +56,12 @@ export const apiServiceKind: Kind<ApiService> = defineKind<ApiService>({
   },
   prepareForUpdate: keepStatus,
   statusResets: nothingButStatus,
-  prepareForStatusUpdate: keepAllBeside,
+  prepareForStatusUpdate: (service, old) => {
+    keepAllButStatus(service, old)
+    keepMetadata(service, old, ['labels', 'annotations', 'finalizers', 'ownerReferences'])
+  },
   validate: validateService,
+  validateUpdate: service => validateNames(service.metadata, (name, isPrefix) => apiServiceKind.nameFaults(name, isPrefix, service)),
   validateStatusUpdate: ({ status }) => {
     const faults = new Faults('status')
     faults.each('conditions', status?.conditions, (_faults, condition) => {

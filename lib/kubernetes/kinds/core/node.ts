@@ -8,6 +8,7 @@ import {
   type Condition,
   column,
   type FieldError,
+  field,
   findCondition,
   formatQuantity,
   type Json,
@@ -18,7 +19,7 @@ import {
   qualifiedNameFaults,
   wideColumn
 } from '../../object/index.js'
-import { defineKind, statusSubresource } from '../definition.js'
+import { defineKind, keepAllButStatus, statusSubresource } from '../definition.js'
 import { Faults, negativeFault } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkCidr, checkFamilies } from '../validation.js'
@@ -54,6 +55,7 @@ export interface NodeStatus {
   allocatable?: ResourceList
   capacity?: ResourceList
   conditions?: Condition[]
+  config?: unknown
   daemonEndpoints?: { kubeletEndpoint?: { Port: number } }
   features?: { supplementalGroupsPolicy?: boolean }
   images?: { names?: string[]; sizeBytes?: number }[]
@@ -88,6 +90,7 @@ export const nodeKind: Kind<Node> = defineKind<Node>({
     node.spec ??= {}
     const { podCIDR } = node.spec
     if (podCIDR && node.spec.podCIDRs?.[0] !== podCIDR) node.spec.podCIDRs = [podCIDR]
+    else if (node.spec.podCIDRs?.[0]) node.spec.podCIDR = node.spec.podCIDRs[0]
     node.status ??= {}
     node.status.daemonEndpoints ??= { kubeletEndpoint: { Port: 0 } }
     if (node.status.capacity !== undefined) {
@@ -99,13 +102,19 @@ export const nodeKind: Kind<Node> = defineKind<Node>({
   // A kubelet registers with its status: it is not reset.
   prepareForCreate: node => {
     delete node.spec?.configSource // The feature is gone.
+    delete node.status?.config
   },
   prepareForUpdate: (node, old) => {
     if (old.spec?.configSource === undefined) delete node.spec?.configSource
     node.status = old.status ?? {}
   },
+  prepareForStatusUpdate: (node, old) => {
+    keepAllButStatus(node, old)
+    if (old.status?.config === undefined) delete node.status?.config
+  },
   validate: validateNode,
-  validateUpdate: validateNodeUpdate,
+  validateNew: validateSwap,
+  validateUpdate: (node, old) => [...validateSwap(node), ...validateNodeUpdate(node, old)],
   validateStatusUpdate: validateNode,
   warnings: nodeWarnings,
   selectableFields: ['spec.unschedulable'],
@@ -175,6 +184,12 @@ function validateNode({ metadata, spec = {}, status = {} }: Node): readonly Fiel
     addresses.add(key)
   })
   return faults.errors
+}
+
+/** Upstream checks this in every write except that of the status. */
+function validateSwap({ status }: Node): readonly FieldError[] {
+  const capacity = status?.nodeInfo?.swap?.capacity ?? 1
+  return capacity > 0 ? [] : [field.invalid('metadata.nodeSwapStatus.capacity', capacity, 'must be greater than zero')]
 }
 
 const avoidAnnotation = 'scheduler.alpha.kubernetes.io/preferAvoidPods'

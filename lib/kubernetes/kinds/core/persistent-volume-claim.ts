@@ -177,8 +177,9 @@ function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolume
     faults.forbidden('spec.resources.requests.storage', 'field can not be less than status.capacity')
   }
   checkImmutable(faults, 'volumeMode', claim.spec.volumeMode, old.spec.volumeMode)
-  if (old.status?.currentVolumeAttributesClassName !== undefined && !claim.spec.volumeAttributesClassName) {
-    const to = claim.spec.volumeAttributesClassName === undefined ? 'nil' : 'empty string'
+  const { volumeAttributesClassName: attributes } = claim.spec
+  if (old.status?.currentVolumeAttributesClassName !== undefined && !attributes && attributes !== old.spec.volumeAttributesClassName) {
+    const to = attributes === undefined ? 'nil' : 'empty string'
     const detail = `update to ${to} is forbidden when status.currentVolumeAttributesClassName is not nil`
     faults.forbidden('spec.volumeAttributesClassName', detail)
   }

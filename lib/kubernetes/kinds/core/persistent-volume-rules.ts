@@ -28,7 +28,17 @@ const checks: Readonly<Record<string, SourceCheck>> = {
   },
   cinder: withSecret('cinder'),
   csi: checkCsi,
+  glusterfs: (faults, source) => {
+    rareSources.glusterfs?.(faults, source)
+    const name = 'endpointsNamespace'
+    if (source[name] === '') faults.invalid(name, '', 'if the endpointnamespace is set, it must be a valid namespace name')
+    else faults.matchGiven(name, text(source, name), dns1123LabelFaults)
+  },
   hostPath: checkHostPath,
+  iscsi: (faults, source) => {
+    rareSources.iscsi?.(faults, source)
+    if (source.secretRef !== undefined) faults.needs('secretRef.name', text(source.secretRef as Source, 'name'))
+  },
   local: (faults, source) => {
     faults.needs('path', text(source, 'path'))
     checkNoBacksteps(faults, 'path', text(source, 'path'))

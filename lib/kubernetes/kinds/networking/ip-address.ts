@@ -1,7 +1,15 @@
 // IPAddress: an address that somebody has taken. It is the object's name.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, column, dns1123SubdomainFaults, type FieldError, nameColumn, pathSegmentFaults } from '../../object/index.js'
+import {
+  type ApiObject,
+  column,
+  dns1123SubdomainFaults,
+  type FieldError,
+  nameColumn,
+  pathSegmentFaults,
+  validateNames
+} from '../../object/index.js'
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
@@ -30,7 +38,10 @@ export const ipAddressKind: Kind<IPAddress> = defineKind<IPAddress>({
     faults.within('parentRef', spec.parentRef, checkParent)
     return faults.errors
   },
-  validateUpdate: ({ spec }, { spec: old }) => immutable('spec.parentRef', spec.parentRef, old.parentRef),
+  validateUpdate: (address, old) => [
+    ...validateNames(address.metadata, (name, isPrefix) => ipAddressKind.nameFaults(name, isPrefix, address)),
+    ...immutable('spec.parentRef', address.spec.parentRef, old.spec.parentRef)
+  ],
   columns: [nameColumn, column('ParentRef', 'Who has taken it.')],
   cells: ({ metadata, spec }) => [metadata.name ?? '', formatParent(spec.parentRef)]
 })

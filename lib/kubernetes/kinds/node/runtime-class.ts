@@ -2,7 +2,6 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, labelName, nameColumn } from '../../object/index.js'
-import { roundResources } from '../core/pod-defaults.js'
 import { checkOverhead } from '../core/pod-rules/resources.js'
 import { checkToleration } from '../core/pod-rules/scheduling.js'
 import type { ResourceList, Toleration } from '../core/pod-spec.js'
@@ -22,9 +21,6 @@ export const runtimeClassKind: Kind<RuntimeClass> = defineKind<RuntimeClass>({
   anyFinalizer: true,
   allowCreateOnUpdate: true,
   allowUnconditionalUpdate: false,
-  defaults: ({ overhead }) => {
-    if (overhead?.podFixed !== undefined) roundResources(overhead.podFixed)
-  },
   validate: validateClass,
   validateUpdate: ({ handler }, old) => immutable('handler', handler, old.handler),
   columns: [nameColumn, column('Handler', 'What a node calls the runtime.'), ageColumn],

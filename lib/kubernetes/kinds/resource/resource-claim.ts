@@ -30,6 +30,7 @@ import {
   checkSet,
   type DeviceClaim,
   type DeviceConfiguration,
+  type DeviceToleration,
   defaultDeviceClaim,
   listMax,
   requestNames
@@ -63,7 +64,7 @@ export interface AllocatedDevice {
   driver?: string
   pool?: string
   request?: string
-  tolerations?: Json
+  tolerations?: DeviceToleration[]
 }
 
 /** What a driver says of a device that was given. */
@@ -91,6 +92,9 @@ export const resourceClaimKind: Kind<ResourceClaim> = defineKind<ResourceClaim>(
     claim.spec ??= {}
     claim.spec.devices ??= {}
     defaultDeviceClaim(claim.spec.devices)
+    for (const { tolerations = [] } of claim.status?.allocation?.devices?.results ?? []) {
+      for (const toleration of tolerations) toleration.operator ||= 'Equal'
+    }
   },
   validate: ({ spec }) => {
     const faults = new Faults('spec')
