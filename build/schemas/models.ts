@@ -76,23 +76,17 @@ function buildModel(name: string, struct: GoStruct, fields: readonly OwnedField[
     const zero = zeroValue(field)
     if (zero !== undefined) zeros[field.json] = zero
   }
-  const structs = fields.filter(isAlwaysThere).map(({ field }) => field.json)
   const written = fields.map(({ field }) => [field.json, writtenZero(field)]).filter(([, zero]) => zero !== undefined)
   const schema: Schema = {
     type: 'object',
     properties,
     ...(written.length > 0 ? { zeros: Object.fromEntries(written) } : {}),
-    ...(structs.length > 0 ? { structs } : {}),
     ...(required.length > 0 ? { required: required.sort() } : {}),
     ...(atomicStructs.has(overlayKey(struct)) ? { mapType: 'atomic' as const } : {})
   }
   const hasKind = 'kind' in properties && 'apiVersion' in properties && fields.some(({ owner }) => owner.name === 'TypeMeta')
   return { name, description: client?.description ?? '', schema, descriptions, zeros, hasKind }
 }
-
-/** Go writes a struct in any case, and what is nil as null where it may not leave it out. */
-const isAlwaysThere = ({ field: { type, omitEmpty } }: OwnedField): boolean =>
-  type.kind === 'struct' || (!omitEmpty && (type.kind === 'slice' || type.kind === 'map' || type.kind === 'pointer'))
 
 interface OwnedField {
   readonly field: GoField

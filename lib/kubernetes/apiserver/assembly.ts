@@ -43,7 +43,7 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   const { isPlain = false, schedulerLease = 'kube-scheduler', proxies } = settings
 
   const catalogue: Catalogue = new Catalogue(options.kinds, { get: name => schemas.schemas.get(name) })
-  const schemas = new ServedSchemas(catalogue, gates)
+  const schemas = new ServedSchemas(catalogue)
   const { decoders } = schemas
   const cache = new WatchCache(catalogue)
   const reader: CacheReader = { ctx, catalogue, cache }

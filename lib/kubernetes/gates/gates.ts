@@ -1,7 +1,7 @@
 // Gates: the features of Kubernetes 1.34 that can be turned on and off here, a row each (upstream: pkg/features/kube_features.go).
 //
-// A gate opens fields, kinds, or how something behaves. Fields are dropped from whatever clients send while their gate is closed, in every
-// kind that has them. Who behaves otherwise asks for the gate by its name.
+// A gate opens fields, kinds, or how something behaves. A closed gate's fields are dropped from every kind that has them
+// (kinds/gated-fields.ts). Code whose behaviour depends on a gate asks for it by name.
 
 export interface Gate {
   readonly stage: 'alpha' | 'beta'
@@ -16,9 +16,13 @@ export interface Gate {
 const rows = {
   ContainerRestartRules: {
     stage: 'alpha',
-    fields: ['core.v1.Container.restartPolicyRules', 'core.v1.EphemeralContainer.restartPolicyRules']
+    fields: [
+      'core.v1.Container.restartPolicyRules',
+      'core.v1.EphemeralContainer.restartPolicy',
+      'core.v1.EphemeralContainer.restartPolicyRules'
+    ]
   },
-  ContainerStopSignals: { stage: 'alpha', fields: ['core.v1.Lifecycle.stopSignal', 'core.v1.ContainerStatus.stopSignal'] },
+  ContainerStopSignals: { stage: 'alpha', fields: ['core.v1.Lifecycle.stopSignal'] },
   HPAConfigurableTolerance: { stage: 'alpha', fields: ['autoscaling.v2.HPAScalingRules.tolerance'] },
   HPAScaleToZero: { stage: 'alpha' },
   HostnameOverride: { stage: 'alpha', fields: ['core.v1.PodSpec.hostnameOverride'] },
@@ -69,9 +73,11 @@ const closed: Readonly<Record<string, readonly string[]>> = {
     'resource.v1.ResourceSliceSpec.perDeviceNodeSelection',
     'resource.v1.ResourceSliceSpec.sharedCounters'
   ],
+  DeploymentReplicaSetTerminatingReplicas: ['apps.v1.DeploymentStatus.terminatingReplicas', 'apps.v1.ReplicaSetStatus.terminatingReplicas'],
   EnvFiles: ['core.v1.EnvVarSource.fileKeyRef'],
   MutableCSINodeAllocatableCount: ['storage.v1.CSIDriverSpec.nodeAllocatableUpdatePeriodSeconds', 'storage.v1.VolumeError.errorCode'],
   PodCertificateRequest: ['core.v1.VolumeProjection.podCertificate'],
+  ResourceHealthStatus: ['core.v1.ContainerStatus.allocatedResourcesStatus'],
   /** No gate: v1 has the field only for what older versions said. */
   topology: ['discovery.v1.Endpoint.deprecatedTopology']
 }
@@ -83,8 +89,9 @@ export const gateNames: readonly GateName[] = Object.keys(rows).filter(isName)
 /** As they are if nobody says anything. */
 export const defaultGates: Gates = new Set(gateNames.filter(name => gates[name].isOn === true))
 
-/** What nobody may write now: `io.k8s.api.core.v1.Volume.image`. */
-export function closedFields(open: Gates): ReadonlySet<string> {
-  const behind = gateNames.flatMap(name => (open.has(name) ? [] : (gates[name].fields ?? [])))
-  return new Set([...behind, ...Object.values(closed).flat()].map(field => `io.k8s.api.${field}`))
-}
+/** The gate of each gated field, by its model and name: `io.k8s.api.core.v1.PodSpec.hostnameOverride`. */
+export const gatedFields: ReadonlyMap<string, string> = new Map(
+  [...gateNames.map(name => [name, gates[name].fields ?? []] as const), ...Object.entries(closed)].flatMap(([gate, fields]) =>
+    fields.map(field => [`io.k8s.api.${field}`, gate] as const)
+  )
+)

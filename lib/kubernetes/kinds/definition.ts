@@ -70,7 +70,13 @@ export function keepAllButStatus(object: ApiObject, old: ApiObject): void {
 /** The same, and all of the metadata (upstream's ResetObjectMetaForStatus). With `statusResets: nothingButStatus`. */
 export function keepAllBeside(object: ApiObject, old: ApiObject): void {
   keepAllButStatus(object, old)
-  keepMetadata(object, old, ['labels', 'annotations', 'finalizers', 'ownerReferences'])
+  keepMetadata(object, old, ['labels', 'annotations', 'finalizers', 'ownerReferences', 'deletionTimestamp'])
+}
+
+/** The same, and even a wrong uid is ignored. */
+export function keepWholeMetadata(object: ApiObject, old: ApiObject): void {
+  keepAllBeside(object, old)
+  keepMetadata(object, old, ['generateName', 'uid', 'deletionGracePeriodSeconds'])
 }
 
 export const nothingButStatus: FieldSet = { 'f:spec': {}, 'f:metadata': {} }

@@ -49,7 +49,7 @@ export { type ConfigMap, configMapKind } from './core/config-map.js'
 export { type EndpointAddress, type EndpointSubset, type Endpoints, endpointsKind } from './core/endpoints.js'
 export { type Event, eventKind } from './core/event.js'
 export { type LimitRange, type LimitRangeItem, limitRangeKind } from './core/limit-range.js'
-export { keepAllButFinalizers, type Namespace, namespaceKind } from './core/namespace.js'
+export { type Namespace, namespaceKind } from './core/namespace.js'
 export { type Node, type NodeSpec, type NodeStatus, nodeKind, type Taint } from './core/node.js'
 export { type PersistentVolume, persistentVolumeKind, type SecretReference } from './core/persistent-volume.js'
 export { classOf, type PersistentVolumeClaim } from './core/persistent-volume-claim.js'
@@ -70,6 +70,7 @@ export { type Endpoint, type EndpointPort, type EndpointSlice, endpointSliceKind
 export { eventsEventKind, toCoreEvent, toEventsEvent } from './events/event.js'
 export { type FlowSchema, flowSchemaKind, type PolicyRules } from './flowcontrol/flow-schema.js'
 export { type PriorityLevelConfiguration, priorityLevelConfigurationKind } from './flowcontrol/priority-level-configuration.js'
+export { dropGatedFields } from './gated-fields.js'
 export type { Ending, Kind, Part, Subresource, Verb, View } from './kind.js'
 export type { Ingress } from './networking/ingress.js'
 export type { IngressClass } from './networking/ingress-class.js'
@@ -98,4 +99,15 @@ export type { CSIStorageCapacity } from './storage/csi-storage-capacity.js'
 export { type StorageClass, standardStorageClass, storageClassKind } from './storage/storage-class.js'
 export type { VolumeAttachment } from './storage/volume-attachment.js'
 export type { VolumeAttributesClass } from './storage/volume-attributes-class.js'
-export { beforeCreate, beforeStatusUpdate, beforeUpdate, selectableFields, toScale, warningsOf, wipeSystemFields } from './strategy.js'
+export {
+  beforeCreate,
+  beforePartUpdate,
+  beforeStatusUpdate,
+  beforeUpdate,
+  type Judgement,
+  selectableFields,
+  toScale,
+  validateScale,
+  warningsOf,
+  wipeSystemFields
+} from './strategy.js'

@@ -60,8 +60,8 @@ export interface Kind<T extends ApiObject = ApiObject> {
   readonly statusResets?: FieldSet
   /** The same of a request of the object itself. Absent: the status. */
   readonly resets?: FieldSet
-  /** Finalizers need no domain in their names. */
-  readonly anyFinalizer?: true
+  /** Finalizers need no domain in their names: in any write, or only in one of the status. */
+  readonly anyFinalizer?: true | 'status'
   /** What whoever writes the object should know though it is accepted. `old`: undefined for a new object. */
   warnings?(object: T, old: T | undefined): readonly string[]
   /** The same of a new object before `prepareForCreate` has changed it, and of a status that is written. */
@@ -145,7 +145,10 @@ export interface Subresource {
 export interface Part {
   /** Carries over from `old` what may not be changed this way. */
   prepare(object: ApiObject, old: ApiObject): void
+  /** Returns the faults beyond those that the kind's `validate` finds. */
   validate?(object: ApiObject, old: ApiObject): readonly FieldError[]
+  /** The fields that nobody comes to own this way, if they differ from the kind's `resets`. */
+  readonly resets?: FieldSet
 }
 
 /** How a kind is seen through autoscaling/v1 Scale. */

@@ -19,7 +19,6 @@ import { horizontalPodAutoscalerV1Kind } from './autoscaling/horizontal-pod-auto
 import { cronJobKind } from './batch/cron-job.js'
 import { jobKind } from './batch/job.js'
 import { certificateSigningRequestKind } from './certificates/certificate-signing-request.js'
-import { closedPodFields } from './closed-pod-fields.js'
 import { leaseKind } from './coordination/lease.js'
 import { componentStatusKind } from './core/component-status.js'
 import { configMapKind } from './core/config-map.js'
@@ -140,15 +139,11 @@ export function kindsWith(gates: Gates): readonly Kind[] {
   const open = (kind: Kind): Kind => {
     const known = opened.get(kind)
     if (known !== undefined) return known
-    const drop = closedPodFields(kind.kind, gates)
     const made: Kind = {
       ...kind,
       ...(kind.viewOf && { viewOf: { ...kind.viewOf, kind: open(kind.viewOf.kind) } }),
-      defaults: object => {
-        drop?.(object)
-        kind.defaults(object, gates)
-      },
-      validate: object => kind.validate(object, gates)
+      defaults: object => kind.defaults(object, gates),
+      validate: (object, inUse = gates) => kind.validate(object, inUse)
     }
     opened.set(kind, made)
     return made

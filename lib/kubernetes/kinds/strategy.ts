@@ -4,6 +4,7 @@
 // Defaults are the caller's to apply first, as upstream's decoder does. Time, uid and chance are arguments.
 
 import type { Random } from '../../runtime/std/index.js'
+import type { Gates } from '../gates/index.js'
 import {
   type ApiObject,
   carryOverMetadata,
@@ -12,12 +13,14 @@ import {
   formatTime,
   generateName,
   pathSegmentFaults,
+  subdomainName,
   validateMetadata,
   validateMetadataUpdate,
   validateNames
 } from '../object/index.js'
 import type { Scale } from './autoscaling/scale.js'
-import type { Kind } from './kind.js'
+import { negativeFault } from './faults.js'
+import type { Kind, Part } from './kind.js'
 
 export interface Creation {
   readonly namespace: string // Of the request; '' for cluster-scoped kinds.
@@ -56,25 +59,36 @@ export function wipeSystemFields({ metadata }: ApiObject): void {
   for (const name of setByServer) if (name in metadata) delete metadata[name] // To delete what is not there is slow.
 }
 
-/** Makes a decoded and defaulted object ready to replace `old`. Returns its faults. `old` is not changed, but may be shared. */
-export function beforeUpdate<T extends ApiObject>(kind: Kind<T>, object: T, old: T): FieldError[] {
+/** What an update is judged by, beside the two objects. */
+export interface Judgement {
+  /** The gates that are open, or that the old object uses. */
+  readonly gates?: Gates
+  /** Returns the old object in the form in which it is compared with the new one (`withSpellingOf`). */
+  comparable<T extends ApiObject>(old: T, object: T): T
+}
+
+const literally: Judgement = { comparable: old => old }
+
+/** Makes a decoded and defaulted object ready to replace `stored`. Returns its faults. `stored` is not changed, but may be shared. */
+export function beforeUpdate<T extends ApiObject>(kind: Kind<T>, object: T, stored: T, { gates, comparable } = literally): FieldError[] {
   if (!kind.namespaced) delete object.metadata.namespace
-  carryOverMetadata(object.metadata, old.metadata)
-  kind.prepareForUpdate(object, old)
+  carryOverMetadata(object.metadata, stored.metadata)
+  kind.prepareForUpdate(object, stored)
+  const old = comparable(stored, object)
   bumpGeneration(kind, object, old)
   return [
     ...validateMetadataUpdate(object.metadata, old.metadata),
     ...validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers),
-    ...newFaults(kind, object, old),
+    ...newFaults(kind, object, stored, gates),
     ...kind.validateUpdate(object, old)
   ]
 }
 
 /** What is wrong with the object and was not before: rules grow stricter, and what they find stored must still be changed and deleted. */
-function newFaults<T extends ApiObject>(kind: Kind<T>, object: T, old: T): readonly FieldError[] {
-  const faults = kind.validate(object)
+function newFaults<T extends ApiObject>(kind: Kind<T>, object: T, old: T, gates: Gates | undefined): readonly FieldError[] {
+  const faults = kind.validate(object, gates)
   if (faults.length === 0) return faults
-  const before = new Set(kind.validate(old).map(field.fieldErrorText))
+  const before = new Set(kind.validate(old, gates).map(field.fieldErrorText))
   return faults.filter(fault => !before.has(field.fieldErrorText(fault)))
 }
 
@@ -106,7 +120,25 @@ const noWarnings: readonly string[] = []
 export function beforeStatusUpdate<T extends ApiObject>(kind: Kind<T>, object: T, old: T, nowMs: number): FieldError[] {
   carryOverMetadata(object.metadata, old.metadata)
   kind.prepareForStatusUpdate(object, old, nowMs)
-  return [...validateMetadataUpdate(object.metadata, old.metadata), ...kind.validateStatusUpdate(object, old)]
+  return [
+    ...validateMetadataUpdate(object.metadata, old.metadata),
+    ...(kind.anyFinalizer ? noFaults : validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers)),
+    ...kind.validateStatusUpdate(object, old)
+  ]
+}
+
+/** The same for an update through a subresource that changes one part of the object. */
+export function beforePartUpdate(kind: Kind, part: Part, object: ApiObject, stored: ApiObject, judgement = literally): FieldError[] {
+  carryOverMetadata(object.metadata, stored.metadata)
+  part.prepare(object, stored)
+  const old = judgement.comparable(stored, object)
+  bumpGeneration(kind, object, old)
+  return [
+    ...validateMetadataUpdate(object.metadata, old.metadata),
+    ...validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers),
+    ...newFaults(kind, object, stored, judgement.gates),
+    ...(part.validate?.(object, old) ?? [])
+  ]
 }
 
 function bumpGeneration<T extends ApiObject>(kind: Kind<T>, object: T, old: T): void {
@@ -140,4 +172,12 @@ export function toScale<T extends ApiObject>(kind: Kind<T>, object: T): Scale | 
     spec: { replicas: scale.specReplicas(object) ?? 0 },
     status: { replicas: scale.statusReplicas(object), selector: scale.selector(object) }
   }
+}
+
+export function validateScale({ metadata, spec: { replicas = 0 } = {} }: Scale): FieldError[] {
+  return [
+    ...validateMetadata(metadata, { namespaced: true, nameFaults: subdomainName }),
+    ...validateFinalizers({}, metadata.finalizers, undefined),
+    ...(replicas < 0 ? [field.invalid('spec.replicas', replicas, negativeFault)] : [])
+  ]
 }

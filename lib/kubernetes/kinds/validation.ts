@@ -63,7 +63,7 @@ export function checkAtMostWhole(faults: Faults, name: string, value: IntOrStrin
 
 /** What was counted there is not lost again. */
 export function checkNotDecremented(faults: Faults, name: string, value: number | undefined, old: number | undefined): void {
-  if (old !== undefined && (value ?? 0) < old) faults.invalid(name, value ?? 0, 'cannot be decremented')
+  if (old !== undefined && (value === undefined || value < old)) faults.invalid(name, value ?? 0, 'cannot be decremented')
 }
 
 const pathFormat = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+"

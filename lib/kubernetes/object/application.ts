@@ -32,6 +32,7 @@ import {
   prune,
   without
 } from './structured-merge/index.js'
+import { withZeros } from './zeros.js'
 
 export interface Application {
   /** Merged, not yet decoded: it may hold nulls and values that are not in canonical form. */
@@ -56,6 +57,10 @@ export const conformityFault = (stated: Configuration, { schemaName, schemas }: 
 export const atomicsIn = (stated: Configuration, { schemaName, schemas }: TypedBy): readonly string[] =>
   atomicPaths(stated, { ref: schemaName }, schemas)
 
+/** Returns the live object as Go writes it, which is what upstream merges a configuration into. */
+export const mergeBase = (live: ApiObject, { schemaName, schemas }: TypedBy): Configuration =>
+  withZeros(schemas, schemaName, withoutEntries(live))
+
 /** The live object with what is stated, whoever owns it. */
 export const mergeStated = (live: Configuration, stated: Configuration, { schemaName, schemas }: TypedBy): Configuration =>
   merge(live, stated, { ref: schemaName }, schemas)
@@ -66,7 +71,7 @@ export const fieldsStated = (stated: Configuration, { schemaName, schemas }: Typ
 
 /** `object` without those of the fields `left` that are in none of the sets `kept`. All are of one version. */
 export const withoutFields = (object: Configuration, left: FieldSet, kept: readonly FieldSet[], typed: TypedBy): Configuration =>
-  prune(object, left, [identity, ...kept], { ref: typed.schemaName }, typed.schemas)
+  prune(object, left, [...kept, identity], { ref: typed.schemaName }, typed.schemas)
 
 /**
  * `live` undefined: the configuration is all there will be. Entries of other versions name other fields, and stay as they are. Whoever can
@@ -87,10 +92,10 @@ export function applyConfiguration(
   const entries = entriesOf(live, applier, typed)
   const last = entries.find(entry => isSameManager(entry, mine))
   const others = entries.filter(entry => entry !== last)
-  const before = withoutEntries(live)
+  const before = mergeBase(live, typed)
   const kept = [fields, ...others.map(entry => entry.fieldsV1 ?? {})]
   const object = pruned ?? withoutFields(mergeStated(before, stated, typed), last?.fieldsV1 ?? {}, kept, typed)
-  const changes = changesOf(before, object, typed, applier.reset)
+  const changes = changesOf(before, object, typed, applier.reset, true)
   // An applier that changes nothing keeps the time of its last change, or has none.
   if (isEmptySet(changes.gone) && deepEqual(before, object)) {
     if (last?.time === undefined) delete mine.time

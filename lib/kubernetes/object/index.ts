@@ -8,6 +8,7 @@ export {
   type Conflict,
   conformityFault,
   fieldsStated,
+  mergeBase,
   mergeStated,
   settle,
   statedFields,
@@ -19,6 +20,7 @@ export { conversionText } from './conversion-text.js'
 export { isCustom } from './custom.js'
 export { deltaOf, excerptOf, withDelta } from './delta.js'
 export { age, humanDuration, shortHumanDuration } from './duration.js'
+export { sameMap, sameQuantities, sameQuantity, semanticEqual, withSpellingOf } from './equality.js'
 export { readJson, writeJson } from './exact-json.js'
 export type { FieldError } from './field.js'
 export * as field from './field.js'
@@ -27,7 +29,7 @@ export { generateName, nameAlphabet, safeEncode } from './generate-name.js'
 export { goText, goType } from './go-text.js'
 export { jsonFault, parseJson } from './json-fault.js'
 export { type JsonPath, parseJsonPath } from './json-path.js'
-export { JsonWriter } from './json-writer.js'
+export { everyMap, JsonWriter, type MapIndex, mapsOf } from './json-writer.js'
 export {
   everything,
   formatLabelSelector,
@@ -69,7 +71,6 @@ export {
   isMap,
   objectKey,
   replaceMembers,
-  semanticEqual,
   setOwn,
   shallowCopy,
   validateAnnotations,
@@ -83,12 +84,14 @@ export { controllerOf, controllerReference, isControlledBy, isTied } from './own
 export { applyJsonPatch, applyMergePatch, applyStrategicMergePatch, type PatchResult } from './patch/index.js'
 export * from './quantity.js'
 export type { Schema, Schemas } from './schema.js'
+export { schemaIndexer, visitMarked } from './schema-index.js'
 export { nestingMax, sizeFault, valuesMax } from './size.js'
 export type { GroupKind, GroupResource, Status } from './status.js'
 export * as errors from './status.js'
 export { StatusError } from './status.js'
 export { difference, type FieldSet, hasPath, intersection, isEmptySet, pathTexts } from './structured-merge/index.js'
 export * from './table.js'
+export { templatesEqual } from './template-equality.js'
 export { zoneNameFault, zoneOffsetMinutes } from './time-zone.js'
 export { formatMicroTime, formatTime, parseTime } from './timestamp.js'
 export { faultsInOrder, findDuplicateFields, mayHaveDuplicates } from './validate-duplicates.js'

@@ -1,6 +1,23 @@
 // JsonWriter: plain data as the UTF-8 of its JSON, written straight into bytes.
 //
-// Guarantee: they are the bytes of the text of `writeJson`. To make that text and encode it takes half as long again, and leaves garbage.
+// Guarantee: they are the bytes of the text of `writeJson`, except that the keys of maps are sorted, as Go sorts them. A JavaScript object
+// cannot keep that order for keys such as "10" and "9". To make the text and encode it takes half as long again, and leaves garbage.
+
+import { indexAt, type SchemaIndex, schemaIndexer } from './schema-index.js'
+
+/** Tells the maps in a value from its structs. */
+export type MapIndex = SchemaIndex<true>
+
+export const mapsOf = schemaIndexer(({ additionalProperties }) => additionalProperties !== undefined || undefined)
+
+/** In a custom object, everything is a map. */
+export const everyMap: MapIndex = {
+  mark: true,
+  fields: new Map(),
+  get values() {
+    return everyMap
+  }
+}
 
 const encoder = new TextEncoder()
 
@@ -30,13 +47,13 @@ export class JsonWriter {
     this.#copy(head)
   }
 
-  /** One more of the object that is open; none if the value is undefined. */
-  member(name: string, value: unknown): void {
+  /** One more of the object that is open; none if the value is undefined. `maps` is the index of the open object. */
+  member(name: string, value: unknown, maps?: MapIndex): void {
     if (value === undefined) return
     if (this.#bytes[this.#length - 1] !== opening) this.#byte(comma)
     this.#text(name)
     this.#byte(colon)
-    this.#value(value)
+    this.#value(value, maps !== undefined && typeof value === 'object' ? indexAt(maps, name) : undefined)
   }
 
   /** Closes the object that is open. */
@@ -51,19 +68,21 @@ export class JsonWriter {
     return taken
   }
 
-  #value(value: unknown): void {
+  #value(value: unknown, maps: MapIndex | undefined): void {
     if (typeof value === 'string') this.#text(value)
     else if (typeof value !== 'object' || value === null) this.#word(wordOf(value))
     else if (Array.isArray(value)) {
       this.#byte(openingList)
       for (let index = 0; index < value.length; index++) {
         if (index > 0) this.#byte(comma)
-        this.#value(value[index])
+        this.#value(value[index], maps)
       }
       this.#byte(closingList)
     } else {
       this.#byte(opening)
-      for (const name in value) this.member(name, (value as Record<string, unknown>)[name])
+      const members = value as Record<string, unknown>
+      if (maps?.mark) for (const name of Object.keys(members).sort()) this.member(name, members[name], maps)
+      else for (const name in members) this.member(name, members[name], maps)
       this.#byte(closing)
     }
   }

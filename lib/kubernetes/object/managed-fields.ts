@@ -4,6 +4,7 @@
 // unless forced (application.ts). Nobody owns an object's identity. (k8s.io/apimachinery/pkg/util/managedfields)
 
 import type { ApiObject, ManagedFieldsEntry, ObjectMeta } from './api-object.js'
+import { semanticEqual } from './equality.js'
 import { addFault, at, child, type FieldError, invalid, tooLong } from './field.js'
 import { deepEqual, setOwn, shallowCopy } from './meta.js'
 import { byteLength } from './names.js'
@@ -19,6 +20,7 @@ import {
   readFieldSet,
   union
 } from './structured-merge/index.js'
+import { withZeros } from './zeros.js'
 
 export interface FieldManager {
   readonly manager: string
@@ -51,7 +53,7 @@ export function updateManagedFields(
   entries: ManagedFieldsEntry[] = old?.metadata.managedFields ?? []
 ): ManagedFieldsEntry[] {
   if (entries.length === 0) return old === undefined ? firstEntries(object, manager, typed) : entries
-  const { changed, gone } = changesOf(old ?? {}, object, typed, manager.reset)
+  const { changed, gone } = changesOf(old ?? {}, withZeros(typed.schemas, typed.schemaName, object, false), typed, manager.reset)
   if (isEmptySet(gone)) return entries
   const gained = owned(changed)
   const left = (entry: ManagedFieldsEntry) => (entry.apiVersion === manager.apiVersion ? lessened(entry, gone) : [entry])
@@ -70,14 +72,14 @@ export interface Changes {
   readonly gone: FieldSet
 }
 
-/** Of two states in one version. `reset`: fields that do not count. Neither do the entries themselves. */
-export function changesOf(before: object, after: object, typed: TypedBy, reset = emptySet): Changes {
-  const { changed, removed } = compared(before, after, typed, skippedWith(reset).ofUpdate)
+/** Compares two states in one version. Neither the entries nor the fields in `reset` count. An apply compares literally. */
+export function changesOf(before: object, after: object, typed: TypedBy, reset = emptySet, isLiteral = false): Changes {
+  const { changed, removed } = compared(before, after, typed, skippedWith(reset).ofUpdate, isLiteral)
   return { changed, gone: union(changed, removed) }
 }
 
-const compared = (before: object, after: object, { schemas, schemaName }: TypedBy, skipped: FieldSet): Comparison =>
-  compare(before as Record<string, unknown>, after as Record<string, unknown>, schemas.get(schemaName) ?? {}, schemas, skipped)
+const compared = (before: object, after: object, { schemas, schemaName }: TypedBy, skipped: FieldSet, isLiteral = false): Comparison =>
+  compare(before as Record<string, unknown>, after as Record<string, unknown>, schemas.get(schemaName) ?? {}, schemas, skipped, isLiteral)
 
 /** Most writes of a new object: all that it has is its creator's. */
 function firstEntries(object: ApiObject, manager: FieldManager, typed: TypedBy): ManagedFieldsEntry[] {
@@ -211,17 +213,17 @@ export function keepTimes(object: ApiObject, old: ApiObject): void {
   const { managedFields: before } = old.metadata
   if (entries === undefined || before === undefined || entries.length !== before.length) return
   if (entries.every((entry, index) => entry.time === before[index]?.time) || !isSameBesideEntries(object, old)) return
-  const known = new Map(before.map(entry => [managerOf(entry), entry]))
-  const isSame = (entry: ManagedFieldsEntry): boolean => deepEqual({ ...entry, time: '' }, { ...known.get(managerOf(entry)), time: '' })
+  // As upstream, it is a change if the new time gives the entries another order.
+  const isSame = (entry: ManagedFieldsEntry, index: number): boolean => deepEqual({ ...entry, time: '' }, { ...before[index], time: '' })
   if (entries.every(isSame)) object.metadata.managedFields = before
 }
 
 /** Metadata comes last: it takes longest, and most writes change something else. */
 function isSameBesideEntries(object: ApiObject, old: ApiObject): boolean {
   for (const name of Object.keys(object) as (keyof ApiObject)[]) {
-    if (name !== 'metadata' && !deepEqual(object[name], old[name])) return false
+    if (name !== 'metadata' && !semanticEqual(object[name], old[name])) return false
   }
-  return deepEqual(withoutEntries(object), withoutEntries(old))
+  return semanticEqual(withoutEntries(object), withoutEntries(old))
 }
 
 export function validateManagedFields(entries: readonly ManagedFieldsEntry[], path: string): FieldError[] {

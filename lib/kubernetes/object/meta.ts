@@ -1,5 +1,6 @@
 // Meta: comparing and cloning JSON, and what every object's metadata must be.
 
+import { setOwn } from '../../runtime/std/index.js'
 import type { ApiObject, ObjectMeta, OwnerReference } from './api-object.js'
 import { addFault, child, type FieldError, forbidden, invalid, required, tooLong } from './field.js'
 import { validateLabels } from './labels.js'
@@ -20,18 +21,6 @@ export function deepEqual(a: unknown, b: unknown): boolean {
     if (left[name] !== undefined && !(Object.hasOwn(right, name) && deepEqual(left[name], right[name]))) return false
   }
   return Object.keys(right).every(name => right[name] === undefined || (Object.hasOwn(left, name) && left[name] !== undefined))
-}
-
-/** As deepEqual, but empty lists, maps and absent ones are the same: upstream's equality.Semantic. */
-export function semanticEqual(a: unknown, b: unknown): boolean {
-  if (isVacant(a) && isVacant(b)) return true
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b
-  if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((item, index) => semanticEqual(item, b[index]))
-  if (Array.isArray(b)) return false
-  const left = a as Record<string, unknown>
-  const right = b as Record<string, unknown>
-  for (const name of Object.keys(left)) if (!semanticEqual(left[name], own(right, name))) return false
-  return Object.keys(right).every(name => Object.hasOwn(left, name) || isVacant(right[name]))
 }
 
 /** A deep copy of JSON, several times faster than structuredClone. `__proto__` stays an ordinary property. */
@@ -64,11 +53,7 @@ export function replaceMembers(object: object, source: object): void {
 export const isMap = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Sets a property even if it is named `__proto__`. */
-export function setOwn(object: Record<string, unknown>, name: string, value: unknown): void {
-  if (name === '__proto__') Object.defineProperty(object, name, { value, writable: true, enumerable: true, configurable: true })
-  else object[name] = value
-}
+export { setOwn }
 
 /** `apps/v1`, or `v1` where the group is the core's. */
 export const apiVersionOf = ({ group, version }: { readonly group: string; readonly version: string }): string =>
@@ -201,7 +186,7 @@ function validateOwnerReferences(references: readonly OwnerReference[], path: st
       addFault(errors, () => invalid(path, reference, '/v1, Kind=Event is disallowed from being an owner'))
     }
     if (reference.controller !== true) continue
-    const name = `${reference.kind}/${reference.name}`
+    const name = `${reference.kind ?? ''}/${reference.name ?? ''}`
     if (controller === undefined) {
       controller = name
       continue
@@ -210,14 +195,6 @@ function validateOwnerReferences(references: readonly OwnerReference[], path: st
     addFault(errors, () => invalid(path, references, detail))
   }
   return errors
-}
-
-const own = (object: Record<string, unknown>, name: string): unknown => (Object.hasOwn(object, name) ? object[name] : undefined)
-
-function isVacant(value: unknown): boolean {
-  if (value === undefined || value === null) return true
-  if (typeof value !== 'object') return false
-  return Array.isArray(value) ? value.length === 0 : Object.keys(value).length === 0
 }
 
 /** The same instant may be spelled in two ways. */

@@ -26,8 +26,6 @@ export interface Schema {
   readonly omitEmpty?: true
   /** Upstream's Go type where it differs from the JSON type (`v1.PullPolicy`): error texts name it. */
   readonly goType?: string
-  /** Which fields are there even if nothing is in them: structs of Go, and lists and maps that it does not leave out. */
-  readonly structs?: readonly string[]
   /** What Go writes for the fields that it never leaves out, where nobody set them: `''`, `0`, `false`, `{}` or `null`. */
   readonly zeros?: Readonly<Record<string, unknown>>
 }

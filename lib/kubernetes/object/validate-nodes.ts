@@ -125,7 +125,6 @@ function wordOf(value: unknown): string {
 
 export class StructNode implements Node {
   readonly goType: string
-  readonly zero = {}
   readonly #name: string
   readonly #keepsUnknown: boolean
   readonly #fields = new Map<string, { readonly node: Node; readonly omitEmpty: boolean }>()
@@ -134,6 +133,11 @@ export class StructNode implements Node {
     this.#name = name
     this.goType = goType
     this.#keepsUnknown = keepsUnknown
+  }
+
+  /** A new one each time, since defaults are written into it. */
+  get zero(): object {
+    return {}
   }
 
   add(name: string, node: Node, omitEmpty: boolean): void {
@@ -170,27 +174,6 @@ export class StructNode implements Node {
       if (item !== undefined && !(field.omitEmpty && isEmpty(item))) setOwn(result, key, item)
     }
     return result
-  }
-}
-
-/** It is read, so that a wrong type is told, and left out. */
-export class ClosedNode implements Node {
-  readonly goType: string
-  readonly zero = undefined
-  readonly #node: Node
-
-  constructor(node: Node) {
-    this.#node = node
-    this.goType = node.goType
-  }
-
-  isClean(): boolean {
-    return false
-  }
-
-  walk(value: unknown, run: Run): unknown {
-    this.#node.walk(value, run)
-    return undefined
   }
 }
 

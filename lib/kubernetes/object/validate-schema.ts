@@ -11,7 +11,6 @@ import type { Schema, Schemas } from './schema.js'
 import {
   anyNode,
   bytesNode,
-  ClosedNode,
   type Failure,
   IntegerNode,
   intOrStringNode,
@@ -37,14 +36,19 @@ export interface Validation {
 
 export type Validate = (object: unknown) => Validation
 
+/** Validation rejects these lists and maps when they are present but empty, so decoding must not drop them. */
+const rejectedEmpty = new Set([
+  'EphemeralContainer.ports',
+  'EphemeralContainer.resizePolicy',
+  'HPAScalingRules.policies',
+  'JSONSchemaProps.dependencies'
+])
+
 const noUnknown: readonly string[] = []
 
-/**
- * Validators of models by name; undefined for a model that is unknown. Each is compiled when first asked for.
- * `closed`: fields that are known and left out, `io.k8s.api.core.v1.Volume.image`.
- */
-export function createValidators(schemas: Schemas, closed: ReadonlySet<string> = new Set()): { get(model: string): Validate | undefined } {
-  const compiler = new Compiler(schemas, closed)
+/** Validators of models by name; undefined for a model that is unknown. Each is compiled when first asked for. */
+export function createValidators(schemas: Schemas): { get(model: string): Validate | undefined } {
+  const compiler = new Compiler(schemas)
   const validators = new Map<string, Validate>()
   return {
     get(model) {
@@ -81,12 +85,10 @@ function validateSlowly(node: Node, object: unknown): Validation {
 
 class Compiler {
   readonly #schemas: Schemas
-  readonly #closed: ReadonlySet<string>
   readonly #models = new Map<string, Node>()
 
-  constructor(schemas: Schemas, closed: ReadonlySet<string>) {
+  constructor(schemas: Schemas) {
     this.#schemas = schemas
-    this.#closed = closed
   }
 
   model(name: string): Node {
@@ -99,10 +101,8 @@ class Compiler {
     // Remembered before its fields are compiled: types may contain themselves.
     const struct = new StructNode(typeName, `${packageName}.${typeName}`, schema.preserveUnknownFields === true)
     this.#models.set(name, struct)
-    for (const [field, property] of Object.entries(schema.properties)) {
-      const node = this.node(property)
-      struct.add(field, this.#closed.has(`${name}.${field}`) ? new ClosedNode(node) : node, property.omitEmpty === true)
-    }
+    for (const [field, property] of Object.entries(schema.properties))
+      struct.add(field, this.node(property), property.omitEmpty === true && !rejectedEmpty.has(`${typeName}.${field}`))
     return struct
   }
 

@@ -11,7 +11,7 @@ type Struct = Record<string, unknown>
 
 /** What there is to fill in of one model. Fields below which there is nothing are not visited. */
 interface Plan {
-  readonly zeros: readonly { readonly name: string; readonly zero: unknown }[]
+  readonly zeros: readonly { readonly name: string; readonly zero: unknown; readonly isList: boolean }[]
   readonly parts: ReadonlyMap<string, { readonly plan: Plan; readonly isMap: boolean }>
 }
 
@@ -57,7 +57,7 @@ function planOf(schemas: Schemas, model: string): Plan | undefined {
     return plan === undefined ? [] : [[name, { plan, isMap: additionalProperties !== undefined }] as const]
   })
   const zeros = Object.entries(schema.zeros ?? {})
-    .map(([name, zero]) => ({ name, zero }))
+    .map(([name, zero]) => ({ name, zero, isList: schema.properties?.[name]?.type === 'array' }))
     .sort((a, b) => Number(a.zero === null) - Number(b.zero === null))
   if (zeros.length + parts.length > 0) plans.set(schema, { zeros, parts: new Map(parts) })
   return plans.get(schema)
@@ -76,8 +76,10 @@ function filled(value: object, plan: Plan, writesNulls: boolean): object {
   }
   let struct = value as Struct
   for (let index = 0; index < plan.zeros.length; index++) {
-    const { name, zero } = plan.zeros[index] as Plan['zeros'][number]
-    if ((zero === null && !writesNulls) || struct[name] !== undefined) continue
+    const { name, zero, isList } = plan.zeros[index] as Plan['zeros'][number]
+    if (zero === null && !writesNulls) continue
+    // Upstream stores protobuf, from which an empty list comes back as null.
+    if (struct[name] !== undefined && !(isList && (struct[name] as unknown[] | null)?.length === 0)) continue
     if (struct === value) struct = shallowCopy(struct)
     struct[name] = typeof zero === 'object' && zero !== null ? {} : zero
   }

@@ -142,11 +142,12 @@ export class TestCluster {
     this.host.start(`control-${index}/store`, memberActor, this.store)
   }
 
-  startServer(index: number, port?: number): void {
+  startServer(index: number, port?: number, own: Partial<ApiserverArgs> = {}): void {
     const { pki } = this
     const args: ApiserverArgs = {
       stores: this.stores,
       ...this.#given,
+      ...own,
       ...(port === undefined || pki === undefined
         ? {}
         : {
@@ -195,14 +196,14 @@ export class TestCluster {
   }
 
   /** By message, as the actor of that address. */
-  request(request: Omit<ApiRequest, 'body'> & { body?: unknown }, from = 'root/test', server = 0): Promise<Answer> {
+  request(request: Omit<ApiRequest, 'body'> & { body?: unknown }, from = 'root/test', server = 0, parse = JSON.parse): Promise<Answer> {
     const { body, ...rest } = request
     const bytes = body === undefined ? {} : { body: Buffer.from(typeof body === 'string' ? body : JSON.stringify(body)) }
     return new Promise((resolve, reject) => {
       const done = (outcome: Outcome<ApiResponse>): void => {
         if (!outcome.ok) return reject(new Error(`${outcome.error.code}: ${outcome.error.detail}`))
         const text = Buffer.from(outcome.value.body).toString()
-        resolve({ status: outcome.value.status, body: text.startsWith('{') ? JSON.parse(text) : text })
+        resolve({ status: outcome.value.status, body: text.startsWith('{') ? parse(text) : text })
       }
       this.#tell(from, 'call', { request: { ...rest, ...bytes }, done, to: `control-${server}/apiserver` })
     })

@@ -218,3 +218,37 @@ t.test('a workload with the longest name gives its pods a valid generateName', a
   make(resources.replicaSets, { ...work, replicas: 1 }, 'a'.repeat(253))
   t.strictSame(subdomainName(cluster.all(resources.pods)[0].metadata.generateName, true), [])
 })
+
+const workloads: [Resource, spec: object, history: Resource][] = [
+  [resources.statefulSets, stateful, resources.controllerRevisions],
+  [resources.daemonSets, daemons, resources.controllerRevisions],
+  [resources.deployments, { ...work, replicas: 2, strategy: { type: 'Recreate' } }, resources.replicaSets]
+]
+
+t.test('an empty struct in a template starts a rollout', async t => {
+  for (const [resource, spec, history] of workloads) {
+    const { make, patch, names } = start()
+    make(resource, spec)
+    patch(resource, { template: { spec: { affinity: {} } } })
+    t.equal(names(history).length, 2, resource.kind)
+  }
+})
+
+t.test('a template that an earlier release changed without a rollout stays current until it changes again', async t => {
+  for (const [resource, spec, history] of workloads) {
+    const { cluster, make, patch, names, wait } = start()
+    make(resource, spec)
+    const state = () => [names(history), cluster.all(resources.pods).map(({ metadata }) => metadata.uid)]
+    const before = state()
+    // Such a release stored the change, and raised no generation.
+    const [key, stored] = [...cluster.history.objects].find(([, { kind }]) => kind === resource.kind)
+    const changed = structuredClone(stored)
+    changed.spec.template.spec.affinity = {}
+    cluster.history.write(key, changed, stored)
+    wait()
+    patch(resource, { revisionHistoryLimit: 5 })
+    t.strictSame(state(), before, resource.kind)
+    patch(resource, { template: { spec: { dnsConfig: {} } } })
+    t.equal(names(history).length, 2, 'the next change rolls')
+  }
+})

@@ -13,7 +13,6 @@ import {
   deploymentKind,
   endpointSliceKind,
   type Kind,
-  keepAllButFinalizers,
   kinds,
   namespaceKind,
   type Pod,
@@ -325,16 +324,6 @@ t.test('binding and finalizing', async t => {
   )
   t.equal(outcome(pod, ''), '422 Binding "x" is invalid: target.name: Required value')
   t.match(outcome(pod, 'n', 'Pod'), /target.kind: Unsupported value: "Pod"/)
-
-  const namespace = created(namespaceKind, {})
-  const edited = {
-    ...namespace,
-    metadata: { ...namespace.metadata, labels: { z: 'z' } },
-    spec: { finalizers: [] },
-    status: { phase: 'Odd' }
-  }
-  keepAllButFinalizers(edited, namespace)
-  t.strictSame([edited.spec, edited.status, edited.metadata.labels], [{}, namespace.status, namespace.metadata.labels])
 })
 
 t.test('scale, fields, the registry and the two events', async t => {

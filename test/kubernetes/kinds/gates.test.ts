@@ -5,15 +5,16 @@ import t from 'tap'
 import { gates } from '../../../lib/kubernetes/gates/gates.js'
 import {
   choiceOf,
-  closedFields,
   decideGates,
   defaultGates,
   type GateName,
+  gatedFields,
   gateNames,
   switchesOf
 } from '../../../lib/kubernetes/gates/index.js'
-import { kindsWith } from '../../../lib/kubernetes/kinds/index.js'
-import { createValidators, type Schema } from '../../../lib/kubernetes/object/index.js'
+import { dropGatedFields, kindsWith } from '../../../lib/kubernetes/kinds/index.js'
+import type { Schema } from '../../../lib/kubernetes/object/index.js'
+import { kindOf } from './kind-of.js'
 
 const models: Record<string, Schema> = JSON.parse(readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8'))
 const byDefault = [...defaultGates]
@@ -50,18 +51,34 @@ t.test('what becomes of a choice', async t => {
   t.throws(() => switchesOf('ImageVolume=maybe'), { message: invalid })
 })
 
-t.test('closed fields are left out, and no others', async t => {
-  for (const path of closedFields(new Set())) {
+const schemas = { get: (name: string) => models[name] }
+
+t.test('the fields of a closed gate are dropped, unless the stored object uses that gate', async t => {
+  for (const path of gatedFields.keys()) {
     const at = path.lastIndexOf('.')
     t.ok(models[path.slice(0, at)]?.properties?.[path.slice(at + 1)], `${path} is a field`)
   }
-  const template = { spec: { containers: [], hostname: 'a', hostnameOverride: 'b' } }
-  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', spec: { selector: {}, template } }
-  const read = (open: readonly GateName[]) =>
-    createValidators({ get: name => models[name] }, closedFields(new Set(open))).get('io.k8s.api.apps.v1.Deployment')?.(deployment)
-  t.match(read(['HostnameOverride']), { object: deployment, unknown: { length: 0 } })
-  t.strictSame((read([]) as { object: typeof deployment }).object.spec.template.spec, { containers: [], hostname: 'a' })
-  t.strictSame(read([])?.unknown, [], 'nobody is warned')
+  const bare = { containers: [{ name: 'c' }] }
+  const table = {
+    HostnameOverride: { ...bare, hostnameOverride: 'b' },
+    ImageVolume: { ...bare, volumes: [{ name: 'v', image: { reference: 'x' } }] },
+    PodLevelResources: { ...bare, resources: { limits: { cpu: '1' } } },
+    ContainerRestartRules: { containers: [{ name: 'c', restartPolicy: 'Never', restartPolicyRules: [{ action: 'Restart' }] }] },
+    ContainerStopSignals: { containers: [{ name: 'c', lifecycle: { stopSignal: 'SIGINT' } }] }
+  }
+  const deployment = spec => spec && { metadata: {}, spec: { template: { spec: structuredClone(spec) } } }
+  for (const [gate, spec] of Object.entries(table)) {
+    const written = (open, old) => {
+      const object = deployment(spec)
+      const inUse = dropGatedFields(schemas, new Set(open), kindOf('apps/v1', 'Deployment'), object, deployment(old))
+      return [object.spec.template.spec, inUse.has(gate)]
+    }
+    t.strictSame(written([gate], undefined), [spec, true], `${gate} is open`)
+    t.strictSame(written([], undefined), [bare, false], `${gate} is closed`)
+    for (const [used, old] of Object.entries(table)) {
+      t.strictSame(written([], old), used === gate ? [spec, true] : [bare, false], `${gate} is closed, and ${used} is in use`)
+    }
+  }
 })
 
 t.test('a volume that is an image goes with its mounts, and restart policies that only rules give', async t => {
@@ -80,9 +97,7 @@ t.test('a volume that is an image goes with its mounts, and restart policies tha
       ]
     }
     const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: {}, spec: { template: { spec } } }
-    kindsWith(new Set(open))
-      .find(({ kind }) => kind === 'Job')
-      ?.defaults(job)
+    dropGatedFields(schemas, new Set(open), kindOf('batch/v1', 'Job'), job)
     const names = (list: readonly { name: string }[]) => list.map(({ name }) => name).join()
     const policies = [...spec.containers, ...spec.initContainers].map(({ restartPolicy }) => restartPolicy ?? 'none').join()
     return [names(spec.volumes), names(spec.containers[0]?.volumeMounts ?? []), policies]

@@ -15,7 +15,15 @@ import { join } from 'node:path'
 import t from 'tap'
 import { parse } from 'yaml'
 import { defaultGates, type GateName } from '../../../lib/kubernetes/gates/index.js'
-import { beforeCreate, beforeStatusUpdate, beforeUpdate, type Kind, kindsWith, warningsOf } from '../../../lib/kubernetes/kinds/index.js'
+import {
+  beforeCreate,
+  beforeStatusUpdate,
+  beforeUpdate,
+  dropGatedFields,
+  type Kind,
+  kindsWith,
+  warningsOf
+} from '../../../lib/kubernetes/kinds/index.js'
 import {
   type ApiObject,
   cloneJson,
@@ -29,6 +37,7 @@ import {
   searchDomainFaults
 } from '../../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
+import { models } from './drawn.js'
 
 const directory = 'test/kubernetes/kinds/rules'
 const records = process.env.KABUKI_RECORD === '1'
@@ -43,7 +52,9 @@ const rules = {
   name: qualifiedNameFaults('a b').map(fault => fault.replace('name part ', ''))
 }
 
-let served = kindsWith(defaultGates)
+let gates = defaultGates
+let served = kindsWith(gates)
+const schemas = { get: (name: string) => models[name] }
 const kindOf = (apiVersion: string, name: string): Kind | undefined =>
   served.find(({ group, version, kind }) => kind === name && (group === '' ? version : `${group}/${version}`) === apiVersion)
 
@@ -53,6 +64,7 @@ function created(object: ApiObject): string[] {
   const kind = kindOf(object.apiVersion, object.kind)
   if (kind === undefined) throw new Error(`no kind ${object.apiVersion} ${object.kind}`)
   kind.defaults(object)
+  dropGatedFields(schemas, gates, kind, object)
   const sent = kind.sentWarnings?.(object) ?? []
   const faults = beforeCreate(kind, object, creation).map(field.fieldErrorText)
   return faults.length > 0 ? faults : [...sent, ...warningsOf(kind, object, undefined)].map(text => `warning: ${text}`)
@@ -62,7 +74,8 @@ function updated(object: ApiObject, old: ApiObject, ofStatus: boolean): string[]
   const kind = kindOf(object.apiVersion, object.kind)
   if (kind === undefined) throw new Error(`no kind ${object.apiVersion} ${object.kind}`)
   kind.defaults(object)
-  const faults = (ofStatus ? beforeStatusUpdate : beforeUpdate)(kind, object, old, 0).map(field.fieldErrorText)
+  dropGatedFields(schemas, gates, kind, object, old)
+  const faults = (ofStatus ? beforeStatusUpdate(kind, object, old, 0) : beforeUpdate(kind, object, old)).map(field.fieldErrorText)
   const warnings = (): readonly string[] => (ofStatus ? (kind.statusWarnings?.(object) ?? []) : warningsOf(kind, object, old))
   return faults.length > 0 ? faults : warnings().map(text => `warning: ${text}`)
 }
@@ -106,7 +119,8 @@ function run(text: string): string {
     const change = parse(yaml) as object
     let said: string[]
     if (place === 'gates') {
-      served = kindsWith(new Set(change as readonly GateName[]))
+      gates = new Set(change as readonly GateName[])
+      served = kindsWith(gates)
       said = []
     } else if (place === 'base') {
       base = change as ApiObject
@@ -132,7 +146,8 @@ for (const name of readdirSync(directory)) {
   t.test(name, async t => {
     const path = join(directory, name)
     const text = readFileSync(path, 'utf8')
-    served = kindsWith(defaultGates)
+    gates = defaultGates
+    served = kindsWith(gates)
     const result = run(text)
     if (records) writeFileSync(path, result)
     const expected = text.split(/\n\n+/)

@@ -5,7 +5,7 @@ import { LogBuffer, logBytesMax } from '../../../lib/containers/runtime/log-buff
 import { cgroupFiles } from '../../../lib/containers/stand-in/cgroup.js'
 import { ownFiles } from '../../../lib/containers/stand-in/own-files.js'
 import { resizePart } from '../../../lib/kubernetes/kinds/core/pod-resize.js'
-import { type Container, type Pod, type PodSpec, type Probe, podKind } from '../../../lib/kubernetes/kinds/index.js'
+import { beforePartUpdate, type Container, type Pod, type PodSpec, type Probe, podKind } from '../../../lib/kubernetes/kinds/index.js'
 import { type ContainerView, newContainerView, type PodView } from '../../../lib/kubernetes/kubelet/container-view.js'
 import { oomScore } from '../../../lib/kubernetes/kubelet/containers/oom-score.js'
 import { recovered } from '../../../lib/kubernetes/kubelet/containers/recovery.js'
@@ -565,8 +565,8 @@ t.test('containers that are to have more or less', t => {
     const old = podOf({ containers: [{ name: 'app', image: 'a', resources: { requests: { cpu: '1' } } }] }, { generation: 4 })
     const pod = podOf({ containers: [{ name: 'app', image: 'b', resources: { requests: { cpu: '1' } }, ...change }] })
     for (const one of [pod, old]) podKind.defaults(one)
-    resizePart.prepare(pod, old)
-    const faults = resizePart.validate?.(pod, old) ?? []
+    pod.metadata.resourceVersion = '1'
+    const faults = beforePartUpdate(podKind, resizePart, pod, old)
     if (fault !== undefined) t.match(faults.map(({ message }) => message).join(), fault)
     else t.strictSame([faults, pod.spec.containers[0]?.image, pod.metadata.generation], [[], 'a', 5], 'nothing else changes')
   }

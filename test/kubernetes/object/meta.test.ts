@@ -28,12 +28,12 @@ t.test('equality', async t => {
     [{ a: 1 }, { a: 1 }, true, true],
     [{ a: 1, b: undefined }, { a: 1 }, true, true],
     [{ a: [] }, {}, false, true],
-    [{ a: {} }, { a: undefined }, false, true],
+    [{ a: {} }, { a: undefined }, false, false],
     [{ a: 0 }, {}, false, false],
     [[1, 2], [2, 1], false, false],
     [{ a: [{}] }, { a: [] }, false, false],
     [{ toString: 1 }, {}, false, false],
-    [[], {}, false, true],
+    [[], {}, false, false],
     [null, undefined, false, true]
   ]
   for (const [a, b, deep, semantic] of table) {
@@ -174,7 +174,7 @@ t.test('tables', async t => {
 const schemas: Record<string, Schema> = {
   X: {
     type: 'object',
-    structs: ['metadata', 'spec'],
+    zeros: { metadata: {}, spec: {} },
     properties: { metadata: { ref: 'M' }, spec: { ref: 'S' }, status: { type: 'object', properties: { n: { type: 'integer' } } } }
   },
   M: {

@@ -172,7 +172,11 @@ t.test('appliers together', async t => {
   t.strictSame(specOf(less), { size: 1, tags: ['b', 'c'] }, 'what others own stays')
   t.strictSame(ownersOf(less), { two: ['.spec.size', '.spec.tags[="b"]', '.spec.tags[="c"]'] }, 'who owns nothing has no entry')
   const nothing = config({ size: 1, tags: null, atoms: null })
-  t.strictSame(apply(apply(undefined, 'one', nothing).object, 'two', nothing).conflicts, [], 'nor does nothing conflict with nothing')
+  t.strictSame(
+    apply(apply(undefined, 'one', nothing).object, 'two', nothing).conflicts,
+    ['one .spec.atoms', 'one .spec.tags'],
+    'a null is not stored, so it is a change each time'
+  )
   const untracked: ApiObject = { ...less, metadata: { name: 'x' } }
   t.strictSame(apply(untracked, 'one', config({ size: 2 })).conflicts, ['before-first-apply .spec.size'])
 })

@@ -3,6 +3,7 @@
 // As upstream, this is settled before admission: webhooks see the entries, and what admission and allocation fill in has no owner.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import type { Part } from '../../kinds/index.js'
 import {
   type ApiObject,
   errors,
@@ -29,7 +30,8 @@ const typedOf = ({ resource }: Call): Typed => ({ apiVersion: resource.apiVersio
 /** Sets the entries of a new object: all of it is its creator's. */
 export function attributeNew(scheme: Scheme, call: Call, object: ApiObject, { apiVersion, schemaName } = typedOf(call)): void {
   const typed = { schemas: scheme.schemas, schemaName }
-  setEntries(object, updateManagedFields(object, undefined, managerOf(scheme, call, apiVersion), typed, []))
+  const stated = entriesOf(call, object, []).filter(entry => entry.apiVersion === apiVersion)
+  setEntries(object, updateManagedFields(object, undefined, managerOf(scheme, call, apiVersion), typed, stated))
 }
 
 /** Sets the entries of `object`, which is made of `old`. */
@@ -40,17 +42,13 @@ export function* attribute(
   old: ApiObject,
   { apiVersion, schemaName } = typedOf(call)
 ): Flow<void> {
-  const { resource, target } = call
   const live = old.metadata.managedFields ?? []
-  // A subresource leaves the entries alone, whatever its object says of them.
-  const stated = target.subresource === '' ? statedEntries(object.metadata.managedFields, live) : live
-  const faults = stated === live ? [] : validateManagedFields(stated, 'metadata.managedFields')
-  if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, faults)
+  const stated = entriesOf(call, object, live)
   const manager = managerOf(scheme, call, apiVersion)
   let entries = updateManagedFields(object, old, manager, { schemas: scheme.schemas, schemaName }, stated)
   if (hasOtherVersions(entries, apiVersion)) {
     try {
-      const versions = new Versions(scheme, resource)
+      const versions = new Versions(scheme, call.resource)
       entries = (yield* versions.settled(entries, withoutEntries(old), withoutEntries(object), resetFields(call))).entries
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
@@ -58,6 +56,14 @@ export function* attribute(
     }
   }
   setEntries(object, entries)
+}
+
+/** Returns the entries that a write starts from. A subresource ignores those of its object. */
+function entriesOf({ resource, target }: Call, { metadata }: ApiObject, live: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
+  const stated = target.subresource === '' ? statedEntries(metadata.managedFields, live) : live
+  const faults = stated === live ? [] : validateManagedFields(stated, 'metadata.managedFields')
+  if (faults.length > 0) throw errors.invalid(resource.groupKind, metadata.name ?? '', faults)
+  return stated
 }
 
 export const managerOf = ({ ctx }: Scheme, call: Call, apiVersion: string): FieldManager => ({
@@ -68,15 +74,20 @@ export const managerOf = ({ ctx }: Scheme, call: Call, apiVersion: string): Fiel
   reset: resetFields(call)
 })
 
+const partOf = ({ resource, target: { subresource } }: Call): Part | undefined =>
+  subresource === '' ? undefined : resource.kind.subresources.find(({ name }) => name === subresource)?.part
+
 const nothing: FieldSet = {}
 const status: FieldSet = { 'f:status': {} }
 const spec: FieldSet = { 'f:spec': {} }
 
 /** What a request cannot write, nobody gains or loses by it (GetResetFields of upstream's strategies). */
-export function resetFields({ resource: { kind }, target: { subresource } }: Call): FieldSet {
-  if (subresource === 'status') return kind.statusResets ?? spec
-  if (subresource === 'approval') return spec
-  if (kind.resets !== undefined) return kind.resets
+export function resetFields(call: Call): FieldSet {
+  const { kind } = call.resource
+  if (call.target.subresource === 'status') return kind.statusResets ?? spec
+  if (call.target.subresource === 'scale') return nothing
+  const resets = partOf(call)?.resets ?? kind.resets
+  if (resets !== undefined) return resets
   // Custom kinds may have a status that is a field as any other.
   return kind.schema === undefined || kind.subresources.some(({ name }) => name === 'status') ? status : nothing
 }

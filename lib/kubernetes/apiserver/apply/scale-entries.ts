@@ -31,7 +31,7 @@ export function entriesOfParent(
     if (!owns(entry, path)) return [entry]
     const owner = owners.find(other => isSameManager(other, entry))
     if (owner === undefined) return lessened(entry, setOf(path))
-    return [owner.time === undefined ? entry : { ...entry, time: owner.time }]
+    return [entry]
   })
   // As upstream, an entry that a scale adds has no time.
   const added = owners.filter(owner => !kept.some(entry => isSameManager(owner, entry))).map(({ time: _time, ...entry }) => entry)

@@ -18,7 +18,8 @@ import {
   type Schemas,
   settle,
   type TypedBy,
-  withoutFields
+  withoutFields,
+  withZeros
 } from '../../object/index.js'
 import type { CrdReader } from '../crd/crd-registry.js'
 import type { Egress } from '../remote/call.js'
@@ -118,6 +119,6 @@ export class Versions {
   #decoded(object: Fields, { kind: { schemaName } }: Resource): Fields {
     const { decoders, schemas } = this.#scheme
     const decoded = (decoders.get(schemaName)?.(cloneJson(object)).object ?? object) as Fields
-    return { ...Object.fromEntries((schemas.get(schemaName)?.structs ?? []).map(name => [name, {}])), ...decoded }
+    return withZeros(schemas, schemaName, decoded, false)
   }
 }

@@ -188,7 +188,7 @@ export function checkObject(
 ): ApiObject {
   if (!isMap(value)) throw unrecognized(expected.kind, notRecordText(value))
   const given = value as { apiVersion?: unknown; kind?: unknown; metadata?: unknown }
-  const apiVersion = (given.apiVersion !== expected.former && textOf(given.apiVersion)) || expected.apiVersion
+  const apiVersion = (given.apiVersion !== expected.former && textOf(given.apiVersion)) || (expected.isCustom ? '' : expected.apiVersion)
   const kind = textOf(given.kind) || expected.kind
   const version = apiVersion.slice(apiVersion.indexOf('/') + 1)
   const misfit = (why: string): StatusError => errors.badRequest(decodeErrorText(kind, version, expected.kind, why))

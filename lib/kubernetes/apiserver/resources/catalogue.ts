@@ -37,11 +37,11 @@ export class Catalogue {
   #groups = new Map<string, readonly string[]>() // Versions, the preferred one first.
   readonly #followers: ((change: Change) => void)[] = []
 
-  readonly #schemas: Schemas
+  readonly schemas: Schemas
 
   /** `schemas`: asked once objects are written. */
   constructor(kinds: readonly Kind[] = [], schemas: Schemas = { get: () => undefined }) {
-    this.#schemas = schemas
+    this.schemas = schemas
     this.add(kinds)
   }
 
@@ -52,7 +52,7 @@ export class Catalogue {
 
   /** A kind of the same group, version and plural as one that is there takes its place. */
   add(kinds: readonly Kind[]): void {
-    const added = kinds.map(kind => resourceOf(kind, this.#schemas))
+    const added = kinds.map(kind => resourceOf(kind, this.schemas))
     this.#change(added, added.map(pathOf))
   }
 

@@ -2,9 +2,8 @@
 // those that kinds bring with them.
 //
 // The generated ones are read once for all who are handed the same bytes, as the apiservers of one thread are: what they are compiled to is
-// shared, too. What a closed gate hides is left out as objects are read.
+// shared, too.
 
-import { closedFields, type Gates } from '../../gates/index.js'
 import type { Kind } from '../../kinds/index.js'
 import { createValidators, type Schema, type Schemas, type Validate } from '../../object/index.js'
 import type { Catalogue, Change } from './catalogue.js'
@@ -21,34 +20,29 @@ interface Compiled {
   readonly validators: { get(model: string): Validate | undefined }
 }
 
-const known = new WeakMap<Uint8Array, Map<string, Compiled>>() // Resources are never changed.
+const known = new WeakMap<Uint8Array, Compiled>() // Resources are never changed.
 
-function read(bytes: Uint8Array, closed: ReadonlySet<string>): Compiled {
-  const byGates = known.get(bytes) ?? new Map<string, Compiled>()
-  known.set(bytes, byGates)
-  const key = [...closed].join()
-  let compiled = byGates.get(key)
+function read(bytes: Uint8Array): Compiled {
+  let compiled = known.get(bytes)
   if (compiled === undefined) {
     const models = new Map(Object.entries(JSON.parse(new TextDecoder().decode(bytes)) as Record<string, Schema>))
-    compiled = compile({ get: name => models.get(name) }, closed)
-    byGates.set(key, compiled)
+    compiled = compile({ get: name => models.get(name) })
+    known.set(bytes, compiled)
   }
   return compiled
 }
 
 const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 
-const compile = (schemas: Schemas, closed?: ReadonlySet<string>): Compiled => ({ schemas, validators: createValidators(schemas, closed) })
+const compile = (schemas: Schemas): Compiled => ({ schemas, validators: createValidators(schemas) })
 
 export class ServedSchemas {
   #generated = compile({ get: () => undefined })
   readonly #own = new Map<string, Compiled>()
   readonly schemas: Schemas = { get: name => this.#compiled(name).schemas.get(name) }
   readonly decoders: Decoder
-  readonly #gates: Gates
 
-  constructor(catalogue: Catalogue, gates: Gates) {
-    this.#gates = gates
+  constructor(catalogue: Catalogue) {
     this.decoders = {
       get: name => this.#compiled(name).validators.get(name),
       isKind: (apiVersion, kind) => catalogue.ofKind(apiVersion, kind) !== undefined
@@ -59,7 +53,7 @@ export class ServedSchemas {
 
   /** The generated schemas, as they are in the resources. */
   use(bytes: Uint8Array): void {
-    this.#generated = read(bytes, closedFields(this.#gates))
+    this.#generated = read(bytes)
   }
 
   #compiled(name: string): Compiled {

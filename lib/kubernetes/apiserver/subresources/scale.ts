@@ -1,7 +1,7 @@
 // Scale: the number of replicas of an object, apart from all else of it, as autoscaling/v1 Scale.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type Scale, scaleTable, toScale } from '../../kinds/index.js'
+import { type Scale, scaleTable, toScale, validateScale } from '../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, field } from '../../object/index.js'
 import type { Admission } from '../admission/plugin.js'
 import { attribute, setEntries } from '../apply/fields.js'
@@ -13,7 +13,7 @@ import { isApply } from '../request/negotiation.js'
 import { formatted, shaped } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
 import { Applier } from '../verbs/apply.js'
-import { change } from '../verbs/change.js'
+import { change, preconditionFault } from '../verbs/change.js'
 import { patchOf } from '../verbs/patch.js'
 import type { Registry } from '../verbs/registry.js'
 import { awaitRevision } from '../verbs/revision.js'
@@ -83,10 +83,10 @@ function* changeScale(registry: Registry, call: Call, options: string, wantedOf:
     yield* registry.admission.admit(ofScale)
     const replicas = asked.spec?.replicas ?? 0
     // A custom object is checked by its own rules.
-    if (replicas < 0 && resource.kind.schema === undefined) {
-      const fault = field.invalid('spec.replicas', replicas, 'must be greater than or equal to 0')
-      throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, target.name, [fault])
-    }
+    const faults = resource.kind.schema === undefined ? validateScale(asked) : []
+    if (faults.length > 0) throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, target.name, faults)
+    const stale = resource.kind.schema === undefined && preconditionFault(found, asked.metadata.uid || undefined, undefined)
+    if (stale) throw errors.conflict({ ...resource.groupResource, resource: `${resource.kind.plural}/scale` }, target.name, stale)
     const object = cloneJson(current)
     object.metadata.resourceVersion = asked.metadata.resourceVersion || String(revision)
     resource.kind.scale?.setReplicas(object, replicas)
@@ -102,15 +102,14 @@ function* changeScale(registry: Registry, call: Call, options: string, wantedOf:
 }
 
 function replyOf({ ctx }: Registry, call: Call, object: ApiObject): Reply {
-  const { spec, status, ...head } = scaleOf(call, object)
-  // Go leaves out a zero and an empty selector.
-  const scale = { ...head, spec: spec?.replicas ? spec : {}, status: status?.selector ? status : { replicas: status?.replicas ?? 0 } }
-  const shown = shaped(scale as Scale, call.accepted, scaleTable, ctx.clusterMs)
+  const shown = shaped(scaleOf(call, object), call.accepted, scaleTable, ctx.clusterMs)
   return formatted(200, new TextEncoder().encode(JSON.stringify(shown)), call.accepted.form)
 }
 
 function scaleOf({ resource, target }: Call, object: ApiObject): Scale {
   const scale = toScale(resource.kind, object)
   if (scale === undefined) throw errors.notFound(resource.groupResource, target.name)
-  return scale
+  const { spec, status } = scale
+  // Go leaves out a zero and an empty selector.
+  return { ...scale, spec: spec?.replicas ? spec : {}, status: status?.selector ? status : { replicas: status?.replicas ?? 0 } }
 }

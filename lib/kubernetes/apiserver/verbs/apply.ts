@@ -14,11 +14,11 @@ import {
   type FieldManager,
   fieldsStated,
   isMap,
+  mergeBase,
   mergeStated,
   StatusError,
   setOwn,
-  type TypedBy,
-  withoutEntries
+  type TypedBy
 } from '../../object/index.js'
 import { type Configuration, readConfiguration, typeText } from '../apply/configuration.js'
 import { conflictError } from '../apply/conflicts.js'
@@ -98,7 +98,7 @@ export class Applier {
     const entries = live.metadata.managedFields ?? []
     const last = entries.find(one => one.operation === 'Apply' && one.manager === manager && (one.subresource ?? '') === subresource)
     const owners = [{ apiVersion, fieldsV1: fieldsStated(this.#stated, this.#typed, reset) }, ...entries.filter(one => one !== last)]
-    const before = withoutEntries(live)
+    const before = mergeBase(live, this.#typed)
     const object = yield* versions.pruned(mergeStated(before, this.#stated, this.#typed), last, owners)
     const applied = applyConfiguration(live, this.#stated, this.#applier, this.#typed, object)
     const settled = yield* versions.settled(applied.entries, before, object, reset)

@@ -1,7 +1,7 @@
 // Create: POST of a new object.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { beforeCreate, customResourceDefinitionKind, warningsOf, wipeSystemFields } from '../../kinds/index.js'
+import { beforeCreate, customResourceDefinitionKind, dropGatedFields, warningsOf, wipeSystemFields } from '../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, type StatusError } from '../../object/index.js'
 import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
@@ -63,6 +63,7 @@ function placeNew(call: Call, object: ApiObject): void {
 export function* createObject(registry: Registry, call: Call, object: ApiObject, dryRun: boolean): Flow<Reply> {
   yield* registry.admission.admit({ operation: 'CREATE', call, object, old: undefined, dryRun })
   placeNew(call, object) // A webhook may have changed it.
+  dropGatedFields(registry.schemas, registry.gates, call.resource.kind, object)
   const isGenerated = !object.metadata.name && !!object.metadata.generateName
   for (let tries = 1; ; tries++) {
     const candidate = isGenerated ? cloneJson(object) : object

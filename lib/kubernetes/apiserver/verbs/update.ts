@@ -1,17 +1,17 @@
 // Update: PUT of an object, of its status, and of a namespace's finalizers; and what every other change of an object shares with it.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { beforeStatusUpdate, beforeUpdate, type Part, warningsOf } from '../../kinds/index.js'
+import { beforePartUpdate, beforeStatusUpdate, beforeUpdate, dropGatedFields, type Judgement, warningsOf } from '../../kinds/index.js'
 import {
   type ApiObject,
-  carryOverMetadata,
   cloneJson,
   errors,
   type FieldError,
   field,
   keepTimes,
   StatusError,
-  shallowCopy
+  shallowCopy,
+  withSpellingOf
 } from '../../object/index.js'
 import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
@@ -42,6 +42,7 @@ export function* update(registry: Registry, call: Call): Flow<Reply> {
   }
   // biome-ignore lint/correctness/useYield: who makes an object may wait; this need not.
   function* create(): Flow<ApiObject> {
+    checkUid(call, object, undefined)
     const made = cloneJson(object)
     attributeNew(registry, call, made)
     return made
@@ -62,8 +63,8 @@ export function* changeOrCreate(registry: Registry, call: Call, dryRun: boolean,
     const changed = yield* change(registry, call, dryRun, wish.change)
     if (changed !== undefined) return entryReply(registry, call, changed.entry)
     if (wish.create === undefined || target.subresource !== '') throw errors.notFound(resource.groupResource, target.name)
-    yield* requireCreate(registry, call)
     const object = yield* wish.create()
+    yield* requireCreate(registry, call)
     try {
       return yield* createObject(registry, call, object, dryRun)
     } catch (error) {
@@ -106,7 +107,7 @@ export function* decideAdmitted(
   for (const one of [object, old]) Object.assign(one, resource.withZeros(one, false))
   checkVersion(call, object, found)
   checkNamespace(call, object) // A webhook may have changed it.
-  const faults = prepare(call, object, old, registry.ctx.clusterMs)
+  const faults = prepare(registry, call, object, old)
   if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, faults)
   if (target.subresource === '') warn(call, warningsOf(resource.kind, object, old))
   else if (target.subresource === 'status') warn(call, resource.kind.statusWarnings?.(object) ?? [])
@@ -126,9 +127,9 @@ export function* removal(registry: Registry, call: Call, shown: ApiObject | unde
 }
 
 /** Of a PUT it is a precondition; of a patch it is a field that may not change. */
-export function checkUid({ resource, target }: Call, { metadata: { uid } }: ApiObject, current: ApiObject): void {
-  if (uid === undefined || uid === '' || uid === current.metadata.uid) return
-  const seen = `UID in precondition: ${uid}, UID in object meta: ${current.metadata.uid ?? ''}`
+export function checkUid({ resource, target }: Call, { metadata: { uid } }: ApiObject, current: ApiObject | undefined): void {
+  if (uid === undefined || uid === '' || uid === current?.metadata.uid) return
+  const seen = `UID in precondition: ${uid}, UID in object meta: ${current?.metadata.uid ?? ''}`
   const key = keyOf(resource, target.namespace, target.name)
   const why = `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: ${seen}`
   throw errors.conflict(resource.groupResource, target.name, why)
@@ -147,16 +148,21 @@ function checkVersion({ resource, target }: Call, { metadata: meta }: ApiObject,
   } else if (expected !== String(revision)) throw errors.conflict(resource.groupResource, target.name)
 }
 
-function prepare({ resource, target }: Call, object: ApiObject, old: ApiObject, nowMs: number): readonly FieldError[] {
+function prepare({ ctx, schemas, gates }: Registry, { resource, target }: Call, object: ApiObject, old: ApiObject): readonly FieldError[] {
+  const { kind } = resource
+  const judgement: Judgement = {
+    gates: dropGatedFields(schemas, gates, kind, object, old),
+    comparable: (stored, made) => (kind.schema === undefined ? withSpellingOf(schemas, kind.schemaName, stored, made) : stored)
+  }
   if (target.subresource === 'status') {
-    const faults = beforeStatusUpdate(resource.kind, object, old, nowMs)
+    const faults = beforeStatusUpdate(kind, object, old, ctx.clusterMs)
     // A Job's labels are those of its template, which is back now.
-    if (object.metadata.labels === undefined) resource.kind.defaults(unshared(object, old))
+    if (object.metadata.labels === undefined) kind.defaults(unshared(object, old))
     return faults
   }
-  const part = resource.kind.subresources.find(({ name }) => name === target.subresource)?.part
-  if (part !== undefined) return beforePartUpdate(part, object, cloneJson(old)) // It may set defaults in what it takes over.
-  return beforeUpdate(resource.kind, object, old)
+  const part = kind.subresources.find(({ name }) => name === target.subresource)?.part
+  if (part !== undefined) return beforePartUpdate(kind, part, object, old, judgement)
+  return beforeUpdate(kind, object, old, judgement)
 }
 
 /** Gives `object` its own copy of each member that it has taken over from `old`. */
@@ -165,12 +171,6 @@ function unshared(object: ApiObject, old: ApiObject): ApiObject {
     if (object[name] === old[name]) Object.assign(object, { [name]: cloneJson(old[name]) })
   }
   return object
-}
-
-function beforePartUpdate(part: Part, object: ApiObject, old: ApiObject): readonly FieldError[] {
-  carryOverMetadata(object.metadata, old.metadata)
-  part.prepare(object, old)
-  return part.validate?.(object, old) ?? []
 }
 
 /** The last finalizer of an object being deleted is gone, and its grace is over (ShouldDeleteDuringUpdate). */

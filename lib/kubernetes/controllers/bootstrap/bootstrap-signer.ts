@@ -4,7 +4,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { ConfigMap, Secret } from '../../kinds/index.js'
-import { objectKey, semanticEqual } from '../../object/index.js'
+import { objectKey, sameMap } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
 import { detachedSignature, expiresMs, isBootstrapToken, signingToken, tokenNamespace, tokenType } from './bootstrap-token.js'
 
@@ -39,9 +39,7 @@ class BootstrapSigner {
 
   *#sign(map: ConfigMap): Flow<Reconciled> {
     const data = signed(map.data ?? {}, this.#secrets.store.values(), this.#scope.ctx.clusterMs)
-    return semanticEqual(data, map.data)
-      ? 'done'
-      : doneIf(yield* this.#scope.client.update(resources.configMaps, { ...map, data }), 'Conflict')
+    return sameMap(data, map.data) ? 'done' : doneIf(yield* this.#scope.client.update(resources.configMaps, { ...map, data }), 'Conflict')
   }
 }
 

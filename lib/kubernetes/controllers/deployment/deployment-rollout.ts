@@ -3,11 +3,20 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { isNamespaceTerminating, type Recorder, resources, type WorkQueue } from '../../client/index.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../kinds/index.js'
-import { apiVersionOf, controllerReference, findCondition, isControlledBy, objectKey, semanticEqual } from '../../object/index.js'
+import {
+  apiVersionOf,
+  controllerReference,
+  findCondition,
+  isControlledBy,
+  objectKey,
+  semanticEqual,
+  templatesEqual
+} from '../../object/index.js'
 import type { ControllerScope, Reconciled } from '../controller.js'
 import { planClaim } from '../pods/claim.js'
+import { notedAsCurrent, standsFor } from '../pods/legacy-template.js'
 import { byCreation } from '../pods/pod-state.js'
-import { hashLabel, sameTemplate, templateHash } from '../pods/template-hash.js'
+import { hashLabel, sameTemplate, templateHash, withoutHash } from '../pods/template-hash.js'
 import {
   annotationsOf,
   maxRevision,
@@ -61,6 +70,7 @@ export class Rollout {
 
   *sync(podsGone: (replicaSets: readonly ReplicaSet[]) => boolean): Flow<Reconciled> {
     try {
+      yield* this.#keepLegacyRevision()
       const condition = pausedCondition(this.#deployment, this.#scope.ctx.clusterMs)
       if (condition !== undefined) yield* this.#setStatus({ conditions: withCondition(this.#deployment.status?.conditions, condition) })
       if (this.#deployment.spec.paused === true || isScalingEvent(this.#deployment, this.#all)) yield* this.#resize()
@@ -119,7 +129,21 @@ export class Rollout {
 
   /** The oldest with the deployment's template: should there be two, everyone agrees on which. */
   #newest(): ReplicaSet | undefined {
-    return [...this.#all].sort(byCreation).find(({ spec }) => sameTemplate(spec.template, this.#deployment.spec.template))
+    const { template } = this.#deployment.spec
+    const same = this.#all.filter(one => sameTemplate(one.spec.template, template) || standsFor(one, one.spec.template, template))
+    if (same.length < 2) return same[0]
+    // Earlier releases made a ReplicaSet for each spelling of a quantity.
+    same.sort(byCreation)
+    return same.find(({ spec }) => templatesEqual(withoutHash(spec.template), withoutHash(template), 'legacy')) ?? same[0]
+  }
+
+  /** Updated pods without a ReplicaSet of the template mean that an earlier release counted them. */
+  *#keepLegacyRevision(): Flow<void> {
+    const deployment = this.#deployment
+    if (!deployment.status?.updatedReplicas || this.#newest() !== undefined) return
+    const latest = this.#all.find(one => annotationsOf(one)[revisionAnnotation] === annotationsOf(deployment)[revisionAnnotation])
+    const noted = latest && notedAsCurrent(latest, latest.spec.template, deployment)
+    if (noted !== undefined) yield* this.#update(noted)
   }
 
   #old(): ReplicaSet[] {

@@ -6,7 +6,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { Endpoint, EndpointSlice, Endpoints, Pod, Service } from '../../kinds/index.js'
-import { controllerReference, isBeingDeleted, matchesLabels, objectKey, selectorOfMap, semanticEqual } from '../../object/index.js'
+import { controllerReference, isBeingDeleted, matchesLabels, objectKey, sameMap, selectorOfMap, semanticEqual } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
 import {
   type AddressType,
@@ -226,7 +226,7 @@ class EndpointSliceController {
     if (service === undefined || pods === undefined) return 'done'
     const { metadata, ...rest } = this.#endpointsOf(service, pods, known)
     const annotations = withTriggerTime(metadata.annotations, this.#endpointsTimes.next(service, pods))
-    const isSame = (part: 'labels' | 'annotations'): boolean => semanticEqual(known?.metadata[part], metadata[part])
+    const isSame = (part: 'labels' | 'annotations'): boolean => sameMap(known?.metadata[part], metadata[part])
     if (known !== undefined && semanticEqual(known.subsets, rest.subsets) && isSame('labels') && isSame('annotations')) return 'done'
     const wanted = { ...rest, metadata: { ...metadata, annotations } }
     const result = yield* known === undefined ? client.create(resources.endpoints, wanted) : client.update(resources.endpoints, wanted)

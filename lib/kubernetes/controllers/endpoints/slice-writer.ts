@@ -3,7 +3,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiClient, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { EndpointSlice } from '../../kinds/index.js'
-import { type OwnerReference, semanticEqual } from '../../object/index.js'
+import { type OwnerReference, sameMap } from '../../object/index.js'
 import { type AddressType, type DesiredGroup, type SlicePlan, serviceNameLabel } from './endpoint-plan.js'
 import { withTriggerTime } from './trigger-times.js'
 
@@ -36,7 +36,7 @@ export function* writeSlices(
   const updates = new Map(plan.update.map(slice => [slice.metadata.name, slice]))
   for (const slice of existing) {
     const { name, labels: old, annotations: oldAnnotations } = slice.metadata
-    const isRight = semanticEqual(old, labels) && (annotations === undefined || semanticEqual(oldAnnotations, annotations))
+    const isRight = sameMap(old, labels) && (annotations === undefined || sameMap(oldAnnotations, annotations))
     if (!isRight && !plan.remove.includes(slice) && !updates.has(name)) updates.set(name, slice)
   }
   const common = (own?: Readonly<Record<string, string>>) => ({

@@ -16,17 +16,18 @@ import {
   matchesLabels,
   objectKey,
   selectorOf,
-  semanticEqual,
+  templatesEqual,
   withSortedNames
 } from '../../object/index.js'
 import type { ControllerScope } from '../controller.js'
 import { claim, planClaim } from './claim.js'
+import { notedAsCurrent, standsFor } from './legacy-template.js'
 import { byCreation } from './pod-state.js'
 import { templateHash } from './template-hash.js'
 
 export interface Revised extends ApiObject {
   readonly spec: { readonly selector: LabelSelector; readonly template: PodTemplateSpec; readonly revisionHistoryLimit?: number }
-  readonly status?: { readonly collisionCount?: number }
+  readonly status?: { readonly collisionCount?: number; readonly observedGeneration?: number }
 }
 
 export interface Revision {
@@ -80,9 +81,11 @@ export class RevisionHistory<T extends Revised> {
     const { same, number } = planRevision(owner.spec.template, revisions)
     // Its revisions may be orphans by now, for the next of its name to adopt with its pods. Nothing is written.
     if (isBeingDeleted(owner)) return { revision: same ?? this.#compose(owner, number, collisionCount), collisionCount }
-    if (same === undefined) return yield* this.#create(owner, number, collisionCount)
-    if (same.revision === number) return { revision: same, collisionCount }
-    const updated = yield* this.#scope.client.update(resources.controllerRevisions, { ...same, revision: number })
+    if (same?.revision === number) return { revision: same, collisionCount }
+    const latest = revisions.at(-1)
+    const changed = same === undefined ? latest && notedAsCurrent(latest, templateOf(latest), owner) : { ...same, revision: number }
+    if (changed === undefined) return yield* this.#create(owner, number, collisionCount)
+    const updated = yield* this.#scope.client.update(resources.controllerRevisions, changed)
     return updated.ok ? { revision: updated.value, collisionCount } : undefined
   }
 
@@ -152,7 +155,7 @@ export function surplusRevisions(
 }
 
 export const isRevisionOf = (revision: ControllerRevision, template: PodTemplateSpec): boolean =>
-  semanticEqual(templateOf(revision), template)
+  templatesEqual(templateOf(revision), template, 'serialized') || standsFor(revision, templateOf(revision), template)
 
 export function templateOf({ data }: ControllerRevision): PodTemplateSpec {
   // Anybody may make a revision that a set selects, with any data.

@@ -4,7 +4,7 @@
 // hashes differ from those of a real cluster; nothing but names and the label depends on them.
 
 import type { PodTemplateSpec } from '../../kinds/index.js'
-import { safeEncode, semanticEqual, withSortedNames } from '../../object/index.js'
+import { safeEncode, templatesEqual, withSortedNames } from '../../object/index.js'
 
 export const hashLabel = 'pod-template-hash'
 
@@ -20,10 +20,10 @@ export function templateHash(template: PodTemplateSpec, collisionCount: number |
 
 /** Whether both ask for the same pods; the label that the hash adds does not count. */
 export function sameTemplate(a: PodTemplateSpec, b: PodTemplateSpec): boolean {
-  return semanticEqual(withoutHash(a), withoutHash(b))
+  return templatesEqual(withoutHash(a), withoutHash(b), 'semantic')
 }
 
-function withoutHash(template: PodTemplateSpec): PodTemplateSpec {
+export function withoutHash(template: PodTemplateSpec): PodTemplateSpec {
   const { [hashLabel]: _, ...labels } = template.metadata?.labels ?? {}
   return { ...template, metadata: { ...template.metadata, labels } }
 }

@@ -16,6 +16,7 @@ import {
   type LabelSelector,
   nameColumn,
   semanticEqual,
+  templatesEqual,
   wideColumn
 } from '../../object/index.js'
 import { defaultPodTemplate } from '../core/pod-defaults.js'
@@ -75,7 +76,7 @@ export const daemonSetKind: Kind<DaemonSet> = defineKind<DaemonSet>({
   },
   prepareForUpdate: (set, old) => {
     keepStatus(set, old)
-    setTemplateGeneration(set, templateGeneration(old) + (semanticEqual(set.spec.template, old.spec.template) ? 0 : 1))
+    setTemplateGeneration(set, templateGeneration(old) + (templatesEqual(set.spec.template, old.spec.template, 'semantic') ? 0 : 1))
   },
   generationChanged: specChanged,
   validate: validateDaemonSet,

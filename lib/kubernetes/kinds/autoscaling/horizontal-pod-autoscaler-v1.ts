@@ -3,8 +3,8 @@
 // What version 1 has no field for is in annotations, as upstream has it, so that nothing is lost when such an object is written back.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, setOwn } from '../../object/index.js'
-import { defineKind, keepStatus, statusSubresource } from '../definition.js'
+import { type ApiObject, replaceMembers, setOwn } from '../../object/index.js'
+import { defineKind, keepAllButStatus, keepStatus, statusSubresource } from '../definition.js'
 import type { Kind } from '../kind.js'
 import {
   type HorizontalPodAutoscaler,
@@ -39,16 +39,26 @@ export const horizontalPodAutoscalerV1Kind: Kind<HorizontalPodAutoscalerV1> = de
     autoscaler.spec.scaleTargetRef ??= { kind: '', name: '' }
     autoscaler.spec.maxReplicas ??= 0
     autoscaler.spec.minReplicas ??= 1
+    // Upstream converts every request to its internal version and back, which fills in the target and the annotations.
+    inVersion2(autoscaler, () => undefined)
   },
-  prepareForCreate: autoscaler => {
-    autoscaler.status = { currentReplicas: 0, desiredReplicas: 0 }
-  },
-  prepareForUpdate: keepStatus,
+  // Annotations hold parts of the spec and of the status, and follow their rules.
+  prepareForCreate: autoscaler => inVersion2(autoscaler, horizontalPodAutoscalerKind.prepareForCreate),
+  prepareForUpdate: (autoscaler, old) => inVersion2(autoscaler, made => keepStatus(made, toVersion2(old))),
+  prepareForStatusUpdate: (autoscaler, old) => inVersion2(autoscaler, made => keepAllButStatus(made, toVersion2(old))),
   validate: (autoscaler, gates) => horizontalPodAutoscalerKind.validate(toVersion2(autoscaler), gates),
   validateStatusUpdate: (autoscaler, old) => horizontalPodAutoscalerKind.validateStatusUpdate(toVersion2(autoscaler), toVersion2(old)),
   columns: horizontalPodAutoscalerKind.columns,
   cells: (autoscaler, nowMs) => horizontalPodAutoscalerKind.cells(toVersion2(autoscaler), nowMs)
 })
+
+function inVersion2(autoscaler: HorizontalPodAutoscalerV1, change: (made: HorizontalPodAutoscaler) => void): void {
+  const made = toVersion2(autoscaler)
+  change(made)
+  const { metadata, spec, status } = toVersion1(made)
+  replaceMembers(autoscaler.metadata, metadata)
+  Object.assign(autoscaler, { spec, status })
+}
 
 const prefix = 'autoscaling.alpha.kubernetes.io/'
 const parts = {

@@ -44,6 +44,7 @@ export interface CronJobSpec {
 
 export const cronJobKind: Kind<CronJob> = defineKind<CronJob>({
   ...names.cronJobs,
+  anyFinalizer: 'status',
   subresources: [statusSubresource('CronJob')],
   defaults: defaultCronJob,
   generationChanged: specChanged,

@@ -20,7 +20,6 @@ import {
   nameColumn,
   parseTime,
   selectorOf,
-  semanticEqual,
   wideColumn
 } from '../../object/index.js'
 import { containerCells, containerColumns } from '../apps/workload-validation.js'
@@ -240,7 +239,8 @@ function withScheduling(old: PodTemplateSpec, template: PodTemplateSpec): PodTem
   const { spec, metadata = {} } = template
   const { nodeAffinity: _free, ...affinity } = merged.spec.affinity ?? {}
   const nodeAffinity = spec.affinity?.nodeAffinity
-  merged.spec.affinity = nodeAffinity === undefined ? affinity : { ...affinity, nodeAffinity }
+  if (spec.affinity === undefined && Object.keys(affinity).length === 0) delete merged.spec.affinity
+  else merged.spec.affinity = nodeAffinity === undefined ? affinity : { ...affinity, nodeAffinity }
   for (const name of ['nodeSelector', 'tolerations', 'schedulingGates'] as const) {
     if (spec[name] === undefined) delete merged.spec[name]
     else Object.assign(merged.spec, { [name]: spec[name] })
@@ -250,7 +250,7 @@ function withScheduling(old: PodTemplateSpec, template: PodTemplateSpec): PodTem
     if (metadata[name] === undefined) delete merged.metadata[name]
     else merged.metadata[name] = metadata[name]
   }
-  return semanticEqual(merged, template) ? template : merged
+  return merged
 }
 
 const indexesMax = 100_000

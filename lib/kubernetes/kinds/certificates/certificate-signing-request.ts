@@ -40,6 +40,7 @@ export interface CertificateSigningRequestSpec {
 export const certificateSigningRequestKind: Kind<CertificateSigningRequest> = defineKind<CertificateSigningRequest>({
   ...names.certificateSigningRequests,
   resets: { 'f:spec': {}, 'f:status': {} },
+  statusResets: { 'f:spec': {}, 'f:status': { 'f:conditions': {} } },
   nameFaults: () => [],
   subresources: [
     {
@@ -47,6 +48,7 @@ export const certificateSigningRequestKind: Kind<CertificateSigningRequest> = de
       kind: 'CertificateSigningRequest',
       verbs: ['get', 'patch', 'update'],
       part: {
+        resets: { 'f:spec': {}, 'f:status': { 'f:certificate': {} } },
         prepare: (object, old) => {
           const { conditions } = (object as CertificateSigningRequest).status ?? {}
           keepAllButStatus(object, old)

@@ -21,7 +21,7 @@ import { canOvercommit, checkContainerResourceName, checkResourceName } from './
 import type { ResourceList } from './pod-spec.js'
 
 export interface LimitRange extends ApiObject {
-  spec: { limits: LimitRangeItem[] }
+  spec: { limits?: LimitRangeItem[] }
 }
 
 export interface LimitRangeItem {
@@ -37,9 +37,8 @@ export const limitRangeKind: Kind<LimitRange> = defineKind<LimitRange>({
   ...names.limitRanges,
   allowCreateOnUpdate: true,
   defaults: range => {
-    range.spec ??= { limits: [] }
-    range.spec.limits ??= []
-    range.spec.limits.forEach(defaultItem)
+    range.spec ??= {}
+    range.spec.limits?.forEach(defaultItem)
   },
   // As upstream: one without a name gets an id for it.
   prepareForCreate: ({ metadata }) => {

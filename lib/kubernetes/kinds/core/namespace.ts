@@ -2,7 +2,7 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, labelName, nameColumn, qualifiedNameFaults } from '../../object/index.js'
-import { defineKind, statusSubresource } from '../definition.js'
+import { defineKind, keepStatus, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 
@@ -14,10 +14,7 @@ export interface Namespace extends ApiObject {
 export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
   ...names.namespaces,
   verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
-  subresources: [
-    { name: 'finalize', kind: 'Namespace', verbs: ['update'], part: { prepare: keepAllButFinalizers } },
-    statusSubresource('Namespace')
-  ],
+  subresources: [{ name: 'finalize', kind: 'Namespace', verbs: ['update'], part: { prepare: keepStatus } }, statusSubresource('Namespace')],
   answersDeleted: true,
   // Its controller empties it first, and then takes its own finalizer away.
   ending: {
@@ -76,16 +73,6 @@ export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
     age(namespace.metadata.creationTimestamp, nowMs)
   ]
 })
-
-/** PUT namespaces/finalize: only the spec's finalizers are taken from the request. */
-export function keepAllButFinalizers(namespace: Namespace, old: Namespace): void {
-  const { resourceVersion } = namespace.metadata
-  namespace.metadata = { ...old.metadata, ...(resourceVersion === undefined ? {} : { resourceVersion }) }
-  const finalizers = namespace.spec?.finalizers ?? []
-  namespace.spec = finalizers.length === 0 ? {} : { finalizers }
-  if (old.status === undefined) delete namespace.status
-  else namespace.status = old.status
-}
 
 /** As upstream's IsStandardFinalizerName. */
 const standardFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion']

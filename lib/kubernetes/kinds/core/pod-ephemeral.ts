@@ -1,24 +1,22 @@
 // Pod ephemeral containers: what `pods/ephemeralcontainers` changes: containers that are added to a pod that runs, to look into it. They stay.
 
 import { type ApiObject, type FieldError, semanticEqual } from '../../object/index.js'
-import { specChanged } from '../definition.js'
+import { keepAllBeside } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Part } from '../kind.js'
-import { defaultPod } from './pod-defaults.js'
 import { mirrorAnnotation } from './pod-rules/annotations.js'
 import type { Pod } from './pod-spec.js'
-import { validatePod } from './pod-validation.js'
 
 export const ephemeralContainers: Part = {
+  resets: {}, // As upstream, a manager owns all that it sends, although most of that is ignored.
   prepare(object: ApiObject, old: ApiObject) {
     const pod = object as Pod
     const before = old as Pod
     const { ephemeralContainers: added } = pod.spec
+    keepAllBeside(pod, before)
     pod.spec = { ...before.spec, ...(added && { ephemeralContainers: added }) }
     if (added === undefined) delete pod.spec.ephemeralContainers
     pod.status = before.status ?? {}
-    defaultPod(pod)
-    if (specChanged(pod, before)) pod.metadata.generation = (before.metadata.generation ?? 0) + 1
   },
   validate: (object, old) => validateChange(object as Pod, old as Pod)
 }
@@ -37,5 +35,5 @@ function validateChange(pod: Pod, old: Pod): readonly FieldError[] {
     if (change !== undefined)
       faults.forbidden('ephemeralContainers', `existing ephemeral containers "${before.name}" may not be ${change}\n`)
   }
-  return [...validatePod(pod), ...faults.errors]
+  return faults.errors
 }

@@ -81,9 +81,7 @@ function withMutableFieldsOf(faults: Faults, spec: PodSpec, old: PodSpec): PodSp
     checkSelectorGrows(faults, spec.nodeSelector, old.nodeSelector)
     checkAffinityGrows(faults, spec.affinity?.nodeAffinity, old.affinity?.nodeAffinity)
     restored.push('nodeSelector')
-    result.affinity = { ...spec.affinity }
-    if (old.affinity?.nodeAffinity === undefined) delete result.affinity.nodeAffinity
-    else result.affinity.nodeAffinity = old.affinity.nodeAffinity
+    if (changesOnlyNodeAffinity(spec.affinity, old.affinity)) restored.push('affinity')
   }
   for (const name of restored) {
     if (old[name] === undefined) delete result[name]
@@ -91,6 +89,9 @@ function withMutableFieldsOf(faults: Faults, spec: PodSpec, old: PodSpec): PodSp
   }
   return result
 }
+
+const changesOnlyNodeAffinity = ({ nodeAffinity, ...others }: Affinity = {}, { nodeAffinity: before, ...old }: Affinity = {}): boolean =>
+  !semanticEqual(nodeAffinity, before) && semanticEqual(others, old)
 
 function withImagesOf(containers: readonly Container[], old: readonly Container[]): Container[] {
   return containers.map((container, index) => {

@@ -1,5 +1,6 @@
 // Pod: one or more containers on one node.
 
+import { addTo } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
 import { podQuality } from '../../usage/index.js'
 import { defineKind, keepMetadata, specChanged, statusSubresource } from '../definition.js'
@@ -25,6 +26,17 @@ function settleAddress(status: PodStatus): void {
   if (status.podIP) {
     if (status.podIP !== first) status.podIPs = [{ ip: status.podIP }]
   } else if (first) status.podIP = first
+}
+
+/** A client that does not know `observedGeneration` must not clear it. Conditions of one type are paired in their order. */
+function keepObservedGenerations(status: PodStatus, old: PodStatus): void {
+  if (old.observedGeneration !== undefined) status.observedGeneration ??= old.observedGeneration
+  const byType = new Map<string, (number | undefined)[]>()
+  for (const { type, observedGeneration } of [...(old.conditions ?? [])].reverse()) addTo(byType, type, observedGeneration)
+  for (const condition of status.conditions ?? []) {
+    const before = byType.get(condition.type)?.pop()
+    if (before !== undefined) condition.observedGeneration ??= before
+  }
 }
 
 export const podKind: Kind<Pod> = defineKind<Pod>({
@@ -72,7 +84,8 @@ export const podKind: Kind<Pod> = defineKind<Pod>({
     // The quality is decided at creation; upstream keeps it against kubelets that do not know it.
     const quality = pod.status?.qosClass || old.status?.qosClass
     if (quality !== undefined) pod.status = { ...pod.status, qosClass: quality }
-    keepMetadata(pod, old, ['ownerReferences'])
+    keepObservedGenerations(pod.status ?? {}, old.status ?? {})
+    keepMetadata(pod, old, ['ownerReferences', 'deletionTimestamp'])
   },
   generationChanged: specChanged,
   validate: validatePod,

@@ -24,7 +24,7 @@ import { Warnings } from '../warnings.js'
 
 export interface EndpointSlice extends ApiObject {
   addressType: string // IPv4, IPv6, FQDN
-  endpoints: Endpoint[]
+  endpoints?: Endpoint[]
   ports?: EndpointPort[]
 }
 
@@ -56,7 +56,6 @@ const shownMax = 3
 export const endpointSliceKind: Kind<EndpointSlice> = defineKind<EndpointSlice>({
   ...names.endpointSlices,
   defaults: slice => {
-    slice.endpoints ??= []
     for (const port of slice.ports ?? []) {
       port.name ??= ''
       port.protocol ??= 'TCP'
@@ -88,7 +87,7 @@ export const endpointSliceKind: Kind<EndpointSlice> = defineKind<EndpointSlice>(
       '<unset>'
     ),
     shorten(
-      slice.endpoints.flatMap(endpoint => endpoint.addresses ?? []),
+      (slice.endpoints ?? []).flatMap(endpoint => endpoint.addresses ?? []),
       '<unset>'
     ),
     age(slice.metadata.creationTimestamp, nowMs)
@@ -105,7 +104,7 @@ const addressTypes = ['FQDN', 'IPv4', 'IPv6']
 
 function validateSlice(slice: EndpointSlice): readonly FieldError[] {
   const faults = new Faults()
-  const { addressType, endpoints, ports } = slice
+  const { addressType, endpoints = [], ports } = slice
   faults.oneOf('addressType', addressType, addressTypes)
   checkPorts(faults, ports ?? [])
   if (endpoints.length > endpointsMax) faults.tooMany('endpoints', endpoints.length, endpointsMax)

@@ -14,7 +14,7 @@ import {
   nameColumn,
   subdomainName
 } from '../../object/index.js'
-import { defineKind, keepAllBeside, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
+import { defineKind, keepWholeMetadata, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 
@@ -49,7 +49,7 @@ export const flowSchemaKind: Kind<FlowSchema> = defineKind<FlowSchema>({
   ...names.flowSchemas,
   subresources: [statusSubresource('FlowSchema')],
   statusResets: nothingButStatus,
-  prepareForStatusUpdate: keepAllBeside,
+  prepareForStatusUpdate: keepWholeMetadata,
   defaults: schema => {
     schema.spec ??= {}
     schema.spec.priorityLevelConfiguration ??= {}

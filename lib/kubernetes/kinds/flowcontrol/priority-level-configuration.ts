@@ -2,7 +2,7 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, type FieldError, nameColumn } from '../../object/index.js'
-import { defineKind, keepAllBeside, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
+import { defineKind, keepWholeMetadata, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkFlowConditions } from './flow-schema.js'
@@ -33,7 +33,7 @@ export const priorityLevelConfigurationKind: Kind<PriorityLevelConfiguration> = 
   ...names.priorityLevelConfigurations,
   subresources: [statusSubresource('PriorityLevelConfiguration')],
   statusResets: nothingButStatus,
-  prepareForStatusUpdate: keepAllBeside,
+  prepareForStatusUpdate: keepWholeMetadata,
   defaults: level => {
     level.spec ??= {}
     const { exempt, limited } = level.spec

@@ -2,7 +2,7 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, type FieldError, immutableFault, nameColumn } from '../../object/index.js'
-import { defineKind, keepAllBeside, nothingButStatus, statusSubresource } from '../definition.js'
+import { defineKind, keepAllBeside, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkStrictCidr, isCidr } from '../validation.js'
@@ -15,7 +15,9 @@ export interface ServiceCIDR extends ApiObject {
 export const serviceCIDRKind: Kind<ServiceCIDR> = defineKind<ServiceCIDR>({
   ...names.serviceCIDRs,
   subresources: [statusSubresource('ServiceCIDR')],
-  statusResets: nothingButStatus,
+  // Upstream lists the fields to reset under a misspelled group, so managers own all that they send.
+  resets: {},
+  statusResets: {},
   defaults: range => {
     range.spec ??= {}
     range.status ??= {}

@@ -25,7 +25,6 @@ export const csiNodeKind: Kind<CSINode> = defineKind<CSINode>({
   allowUnconditionalUpdate: false,
   defaults: node => {
     node.spec ??= {}
-    node.spec.drivers ??= []
   },
   validate: ({ spec }): readonly FieldError[] => {
     const faults = new Faults('spec')

@@ -9,8 +9,7 @@ import {
   column,
   dns1123SubdomainFaults,
   type FieldError,
-  nameColumn,
-  rangeFault
+  nameColumn
 } from '../../object/index.js'
 import type { PersistentVolumeSpec } from '../core/persistent-volume.js'
 import { checkInlineVolumeSpec } from '../core/persistent-volume-rules.js'
@@ -18,7 +17,7 @@ import { checkDriverName } from '../core/pod-rules/volume-sources.js'
 import { defineKind, keepAllBeside, nothingButStatus, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { immutable, int32Max } from '../validation.js'
+import { immutable } from '../validation.js'
 
 export interface VolumeAttachment extends ApiObject {
   spec: VolumeAttachmentSpec
@@ -121,8 +120,7 @@ function checkSource(
   faults.within('source.inlineVolumeSpec', name === undefined ? inline : undefined, checkInlineVolumeSpec)
 }
 
-function checkError(faults: Faults, { message = '', errorCode = 0 }: VolumeError): void {
+function checkError(faults: Faults, { message = '' }: VolumeError): void {
   // Upstream tells of the limit of the metadata.
   if (byteLength(message) > messageBytesMax) faults.tooLong('message', metadataBytesMax)
-  if (errorCode < 0) faults.invalid('errorCode', errorCode, rangeFault(0, int32Max))
 }

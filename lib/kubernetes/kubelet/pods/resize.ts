@@ -5,7 +5,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Container, Pod, ResourceRequirements } from '../../kinds/index.js'
-import { semanticEqual } from '../../object/index.js'
+import { sameQuantities, sameQuantity } from '../../object/index.js'
 import { containersOf, type PodView } from '../container-view.js'
 import { resourcesOf } from '../containers/resources.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
@@ -33,13 +33,17 @@ function allocationOf({ spec, status }: Pod): Allocation {
 const toResize = (pod: Pod, allocation: Allocation): readonly Container[] =>
   containersOf(pod).filter(({ name, resources }) => {
     const given = resourcesIn(allocation, name)
-    return resources !== given && !semanticEqual(resources ?? {}, given ?? {})
+    return (
+      resources !== given && !(sameQuantities(resources?.requests, given?.requests) && sameQuantities(resources?.limits, given?.limits))
+    )
   })
 
 /** Whether the container has to start anew for that. */
 function isRestartedFor({ resources, resizePolicy = [] }: Container, before: ResourceRequirements | undefined): boolean {
   return resizePolicy.some(({ resourceName, restartPolicy }) => {
-    const isOther = (['requests', 'limits'] as const).some(kind => resources?.[kind]?.[resourceName] !== before?.[kind]?.[resourceName])
+    const isOther = (['requests', 'limits'] as const).some(
+      kind => !sameQuantity(resources?.[kind]?.[resourceName], before?.[kind]?.[resourceName])
+    )
     return isOther && restartPolicy === 'RestartContainer'
   })
 }

@@ -3,7 +3,7 @@
 // Absent and empty are one where Go has a struct: an object that says nothing of its strategy has an empty one. Every write comes through
 // here, so what is equal must cost little, and the set of what changed is built once, in the order in which it is stored.
 
-import { addTo } from '../../../runtime/std/index.js'
+import { addTo, getOwn } from '../../../runtime/std/index.js'
 import { deepEqual, isMap } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type CompiledField, type CompiledSchema, compiledSchema } from './compiled-schema.js'
@@ -16,9 +16,19 @@ export interface Comparison {
   readonly removed: FieldSet
 }
 
-/** `skipped`: fields of structs and maps that are not looked at, with all below them. */
-export function compare(old: JsonObject, now: JsonObject, schema: Schema, schemas: Schemas, skipped?: FieldSet): Comparison {
-  const found = new Comparer(schemas).compare(old, now, compiledSchema(schema, schemas), 0, skipped)
+/**
+ * `skipped`: fields of structs and maps that are not looked at, with all below them.
+ * `isLiteral`: the objects are plain JSON, as in an apply. A field that only one of them has is a change, even if it is null or empty.
+ */
+export function compare(
+  old: JsonObject,
+  now: JsonObject,
+  schema: Schema,
+  schemas: Schemas,
+  skipped?: FieldSet,
+  isLiteral = false
+): Comparison {
+  const found = new Comparer(schemas, isLiteral).compare(old, now, compiledSchema(schema, schemas), 0, skipped)
   return { changed: found?.changed ?? emptySet, removed: found?.removed ?? emptySet }
 }
 
@@ -39,8 +49,10 @@ const emptyList: readonly unknown[] = []
 
 class Comparer {
   readonly #schemas: Schemas
+  readonly #isLiteral: boolean
 
-  constructor(schemas: Schemas) {
+  constructor(schemas: Schemas, isLiteral: boolean) {
+    this.#isLiteral = isLiteral
     this.#schemas = schemas
   }
 
@@ -48,8 +60,8 @@ class Comparer {
   compare(old: unknown, now: unknown, type: CompiledSchema, depth: number, skipped?: FieldSet): Delta | undefined {
     if (old === now) return undefined
     if (typeof old !== 'object' && typeof now !== 'object') return modified
-    if (depth < depthMax) {
-      // A null is an empty map or list where the other side has one.
+    if (depth < depthMax && !(old === null && isEmpty(now)) && !(now === null && isEmpty(old))) {
+      // A null is an empty map or list where the other side has members.
       if (isMap(old) || isMap(now)) {
         const before = old ?? emptyMap
         const after = now ?? emptyMap
@@ -71,7 +83,7 @@ class Comparer {
       const field = type.field(name, this.#schemas)
       const below = skipped?.[field.step]
       if (below !== undefined && isMember(below)) continue
-      found = gather(found, field.step, this.#field(own(old, name), own(now, name), field, depth + 1, below))
+      found = gather(found, field.step, this.#field(getOwn(old, name), getOwn(now, name), field, depth + 1, below))
     }
     return found
   }
@@ -81,8 +93,10 @@ class Comparer {
     const { type } = field
     if (old !== undefined && now !== undefined) return this.compare(old, now, type, depth, skipped)
     const value = old === undefined ? now : old
-    if ((old === undefined && isNothing(now, field)) || (field.zero !== undefined && deepEqual(field.zero, value))) return undefined
-    if (field.isStruct && typeof value === 'object') return this.compare(old ?? null, now ?? null, type, depth, skipped)
+    if (!this.#isLiteral) {
+      if (field.zero !== undefined) return this.compare(old ?? field.zero, now ?? field.zero, type, depth, skipped)
+      if (old === undefined && isNothing(now, field)) return undefined
+    }
     const whole = this.#whole(value, type, depth, skipped)
     return old === undefined ? added(whole) : removed(whole)
   }
@@ -136,7 +150,7 @@ class Comparer {
   #wholeMap(map: JsonObject, type: CompiledSchema, depth: number, skipped: FieldSet | undefined): FieldSet {
     const names = Object.keys(map)
     // Upstream compares Go's structs, which have these fields whether a client sent them or not.
-    for (const name of type.zeros) if (!names.includes(name)) names.push(name)
+    if (!this.#isLiteral) for (const name of type.zeros) if (!names.includes(name)) names.push(name)
     sortNames(names)
     let set: FieldSet | undefined
     for (let index = 0; index < names.length; index++) {
@@ -165,12 +179,10 @@ class Comparer {
   }
 }
 
-const own = (map: JsonObject, name: string): unknown => (Object.hasOwn(map, name) ? map[name] : undefined)
-
 /** Sorted names of the fields that do not hold the very same value in both. Most do. */
 function unlikeNames(old: JsonObject, now: JsonObject): readonly string[] {
   const names: string[] = []
-  for (const name in now) if (now[name] !== own(old, name)) names.push(name)
+  for (const name in now) if (now[name] !== getOwn(old, name)) names.push(name)
   for (const name in old) if (!Object.hasOwn(now, name) && old[name] !== undefined) names.push(name)
   sortNames(names)
   return names
@@ -189,11 +201,11 @@ function sortNames(names: string[]): void {
   }
 }
 
+const isEmpty = (value: unknown): boolean => typeof value === 'object' && value !== null && Object.keys(value).length === 0
+
 /** A value that the object, once decoded, does not hold. */
 function isNothing(value: unknown, { omitEmpty }: CompiledField): boolean {
-  if (value === null) return true
-  if (!omitEmpty) return false
-  return typeof value === 'object' ? Object.keys(value).length === 0 : value === '' || value === 0 || value === false
+  return omitEmpty && (isEmpty(value) || value === '' || value === 0 || value === false)
 }
 
 /** The same items in the same order: the usual case, told without a step for each. */

@@ -12,8 +12,6 @@ export interface CompiledField {
   readonly omitEmpty: boolean
   /** What Go writes if nobody sets it; undefined: it leaves it out. */
   readonly zero: unknown
-  /** It is there even if nothing is in it. */
-  readonly isStruct: boolean
 }
 
 const anything: Schema = {}
@@ -64,8 +62,7 @@ export class CompiledSchema {
       step: `f:${name}`,
       type: compiledSchema(given, schemas),
       omitEmpty: given.omitEmpty === true,
-      zero: this.zeros.includes(name) ? schema.zeros?.[name] : undefined,
-      isStruct: schema.structs?.includes(name) === true
+      zero: this.zeros.includes(name) ? schema.zeros?.[name] : undefined
     }
     if (isDeclared(schema, name)) this.#fields.set(name, field)
     return field

@@ -1,77 +1,55 @@
-// Prune: what goes from a merged object because its applier no longer states it and nobody else owns it.
+// Prune: removes from a merged object what its applier no longer states and nobody else owns.
 //
-// A field or item that the applier owned goes if nobody owns it now, or if what it is in has lost its last owner that way. Whoever states
-// something in a struct owns the struct for this, or it would stay behind empty. (merge/update.go of sigs.k8s.io/structured-merge-diff)
+// A manager that owns something inside a struct counts as an owner of the struct here, or the struct would stay behind empty. The three
+// passes are those of merge/update.go in sigs.k8s.io/structured-merge-diff: shortcuts give other results for empty lists and nulls.
 
-import { isMap, setOwn } from '../meta.js'
+import { getOwn } from '../../../runtime/std/index.js'
+import { isMap } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
-import { type FieldSet, isMember } from './field-set.js'
+import { difference, type FieldSet, intersection, isEmptySet, isMember, memberNode, union } from './field-set.js'
+import { fieldsOf } from './fields.js'
 import { fieldSchema, isAssociative, isDeclared, type JsonObject, resolve, stepOf } from './typed.js'
 
-/** `last`: what the applier owned before. `managed`: what each manager owns now, the applier by its new configuration. */
+/** `last`: what the applier owned before. `managed`: what each manager owns now, first the applier by its new configuration. */
 export function prune(merged: JsonObject, last: FieldSet, managed: readonly FieldSet[], schema: Schema, schemas: Schemas): JsonObject {
-  const pruned = new Pruner(schemas).value(merged, schema, { last, managed, isLeft: false, isLost: false })
-  return (pruned ?? {}) as JsonObject
+  // Most appliers state the same fields each time.
+  if (isEmptySet(difference(last, managed[0] ?? {}))) return merged
+  const whole = (set: FieldSet): FieldSet => withStructs(set, schema, schemas)
+  const less = (set: FieldSet): JsonObject => (removed(merged, set, schema, schemas) ?? {}) as JsonObject
+  const fieldsLeftBy = (set: FieldSet): FieldSet => whole(fieldsOf(less(set), schema, schemas))
+  const all = fieldsLeftBy({})
+  const stated = whole(last)
+  const unowned = difference(all, managed.map(whole).reduce(union, fieldsLeftBy(stated)))
+  return less(intersection(difference(all, fieldsLeftBy(unowned)), stated))
 }
 
-/** Who owned and owns what is at one place. */
-interface Owners {
-  readonly last: FieldSet
-  readonly managed: readonly FieldSet[]
-  /** The applier owned it, or something it is in. */
-  readonly isLeft: boolean
-  /** It has lost its last owner, or something it is in has. */
-  readonly isLost: boolean
+/** Adds each declared field that has a member below it. */
+function withStructs(set: FieldSet, given: Schema, schemas: Schemas): FieldSet {
+  const schema = resolve(given, schemas)
+  const result: FieldSet = {}
+  for (const [step, node] of Object.entries(set)) {
+    const name = step.startsWith('f:') ? step.slice(2) : undefined
+    const below = withStructs(node, (name === undefined ? schema.items : fieldSchema(schema, name)) ?? {}, schemas)
+    result[step] = name !== undefined && isDeclared(schema, name) ? memberNode(below) : below
+  }
+  return result
 }
 
-class Pruner {
-  readonly #schemas: Schemas
-
-  constructor(schemas: Schemas) {
-    this.#schemas = schemas
+/** Returns the value without the members of the set, or null if nothing is left of it. */
+function removed(value: unknown, set: FieldSet, given: Schema, schemas: Schemas): unknown {
+  if (isEmptySet(set) || typeof value !== 'object') return value
+  const schema = resolve(given, schemas)
+  const rest = (part: unknown, step = '', type: Schema = {}): unknown[] => {
+    const node = getOwn(set, step)
+    return node === undefined ? [part] : isMember(node) ? [] : [removed(part, node, type, schemas)]
   }
-
-  /** The same value if nothing of it goes; null if nothing is left of it. */
-  value(value: unknown, given: Schema, owners: Owners): unknown {
-    const schema = resolve(given, this.#schemas)
-    if (Array.isArray(value)) return isAssociative(schema) ? this.#list(value, schema, owners) : value
-    return isMap(value) && schema.mapType !== 'atomic' ? this.#map(value, schema, owners) : value
+  if (Array.isArray(value) && isAssociative(schema)) {
+    const items = value.flatMap(item => rest(item, stepOf(item, schema, schemas), schema.items))
+    return items.length === 0 ? null : items
   }
-
-  #map(map: JsonObject, schema: Schema, owners: Owners): unknown {
-    let pruned: JsonObject | undefined
-    for (const step of Object.keys(owners.last)) {
-      const name = step.slice(2)
-      if (!step.startsWith('f:') || !Object.hasOwn(map, name)) continue
-      const part = map[name]
-      const left = this.#part(part, step, fieldSchema(schema, name) ?? {}, isDeclared(schema, name), owners)
-      if (left === part) continue
-      pruned ??= { ...map }
-      if (left === undefined) delete pruned[name]
-      else setOwn(pruned, name, left)
-    }
-    if (pruned === undefined) return map
-    return Object.keys(pruned).length === 0 ? null : pruned
-  }
-
-  #list(list: readonly unknown[], schema: Schema, owners: Owners): unknown {
-    const items = list.map(item => this.#part(item, stepOf(item, schema, this.#schemas) ?? '', schema.items ?? {}, false, owners))
-    if (items.every((item, index) => item === list[index])) return list
-    const left = items.filter(item => item !== undefined)
-    return left.length === 0 ? null : left
-  }
-
-  /** Undefined: it goes. */
-  #part(part: unknown, step: string, schema: Schema, isStruct: boolean, owners: Owners): unknown {
-    const last = own(owners.last, step)
-    if (last === undefined) return part
-    const managed = owners.managed.flatMap(set => own(set, step) ?? [])
-    const wasOwned = isStruct || isMember(last)
-    const isLeft = owners.isLeft || wasOwned
-    const isLost = owners.isLost || (isLeft && !managed.some(node => isStruct || isMember(node)))
-    if (wasOwned && isLost) return undefined
-    return this.value(part, schema, { last, managed, isLeft, isLost })
-  }
+  if (!isMap(value) || schema.mapType === 'atomic') return value
+  const entries = Object.entries(value).flatMap(([name, part]) =>
+    rest(part, `f:${name}`, fieldSchema(schema, name)).map(left => [name, left])
+  )
+  return entries.length === 0 ? null : Object.fromEntries(entries)
 }
-
-const own = (set: FieldSet, step: string): FieldSet | undefined => (Object.hasOwn(set, step) ? set[step] : undefined)

@@ -67,7 +67,7 @@ export function stepOf(item: unknown, list: Schema, schemas: Schemas): string | 
   if (!isMap(item)) return undefined
   let text = ''
   for (const name of keys) {
-    const value = item[name] ?? resolve(list.items ?? deduced, schemas).properties?.[name]?.default
+    const value = Object.hasOwn(item, name) ? item[name] : resolve(list.items ?? deduced, schemas).properties?.[name]?.default
     if (value !== undefined) text += `${text === '' ? '' : ','}${JSON.stringify(name)}:${writeJson(value)}`
   }
   return text === '' ? undefined : `k:{${text}}`

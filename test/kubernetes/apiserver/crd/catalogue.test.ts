@@ -53,7 +53,7 @@ const oldWidget = defineKind({
 
 const group = '/apis/example.com'
 const path = `${group}/v1/namespaces/default/widgets`
-const named = name => ({ kind: 'Widget', metadata: { name }, size: 3 })
+const named = name => ({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name }, size: 3 })
 
 t.test('a kind comes and goes while two watches run and a list pages', async t => {
   const cluster = await TestCluster.start({ members: 2 })
@@ -138,10 +138,16 @@ t.test('controllers find a kind that came by discovery: its objects go with thei
   const owner = (await cluster.post('/api/v1/namespaces/default/configmaps', { metadata: { name: 'owner' } })).body
   const { apiVersion, kind, metadata } = owner
   const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }]
-  t.equal((await cluster.post(path, { kind: 'Widget', metadata: { name: 'owned', ownerReferences } })).status, 201)
-  t.equal((await cluster.post(path, { kind: 'Widget', metadata: { name: 'free' } })).status, 201)
+  t.equal(
+    (await cluster.post(path, { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'owned', ownerReferences } })).status,
+    201
+  )
+  t.equal((await cluster.post(path, { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'free' } })).status, 201)
   await cluster.post('/api/v1/namespaces', { metadata: { name: 'shop' } })
-  t.equal((await cluster.post(path.replace('default', 'shop'), { kind: 'Widget', metadata: { name: 'a' } })).status, 201)
+  t.equal(
+    (await cluster.post(path.replace('default', 'shop'), { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'a' } })).status,
+    201
+  )
 
   await cluster.remove('/api/v1/namespaces/shop')
   await cluster.until('the namespace is gone', async () => (await cluster.get('/api/v1/namespaces/shop')).status === 404)

@@ -129,7 +129,7 @@ t.test('a component may watch only what ties objects to others', async t => {
 t.test('informers are told what has changed, and all of an object that is new to them', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
-  const { body } = await cluster.post(configMaps, configMap('a', { color: 'red' }, { same: '1' }))
+  const { body } = await cluster.post(configMaps, configMap('a', { color: 'red' }, { kept: '1' }))
   const path = `${configMaps}?watch=1&resourceVersion=${body.metadata.resourceVersion}`
   const open = () => [
     cluster.watch(path, { light: true }),
@@ -138,7 +138,7 @@ t.test('informers are told what has changed, and all of an object that is new to
   ]
   const live = open()
   await cluster.settle()
-  for (const patch of [{ data: { more: '2' } }, { metadata: { labels: { color: 'blue' } } }, { data: { same: null } }])
+  for (const patch of [{ data: { more: '2' } }, { metadata: { labels: { color: 'blue' } } }, { data: { kept: null } }])
     await cluster.patch(`${configMaps}/a`, 'merge-patch+json', patch)
   const list = async (heads: boolean) => (await cluster.request({ method: 'GET', path: configMaps, light: true, heads })).body.items[0]
   const [whole, head] = [await list(false), await list(true)]
@@ -153,7 +153,7 @@ t.test('informers are told what has changed, and all of an object that is new to
       ['DELETED', true, undefined]
     ]
     t.strictSame(told(all), [['MODIFIED', true, { more: '2' }], ['MODIFIED', true, undefined], ...end])
-    t.strictSame(told(blue), [['ADDED', false, { more: '2', same: '1' }], ...end])
+    t.strictSame(told(blue), [['ADDED', false, { more: '2', kept: '1' }], ...end])
     t.hasStrict(all.events[0], { since: body.metadata.resourceVersion })
     t.ok(heads.events.every(event => 'since' in event && event.object.data === undefined))
     t.notMatch(JSON.stringify([all.events, blue.events]), 'managedFields')

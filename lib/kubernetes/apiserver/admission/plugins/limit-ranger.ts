@@ -27,13 +27,13 @@ export const limitRanger: Plugin = {
   ],
   admit(reader, admission) {
     if (admission.call.target.resource !== 'pods' || admission.old?.metadata.deletionTimestamp !== undefined) return
-    for (const { spec } of rangesOf(reader, admission)) fillIn(admission.object as Pod, spec.limits)
+    for (const { spec } of rangesOf(reader, admission)) fillIn(admission.object as Pod, spec.limits ?? [])
   },
   validate(reader, admission): Flow<void> | void {
     const { call, object, old } = admission
     if (object === undefined || old?.metadata.deletionTimestamp !== undefined) return
     for (const { spec } of rangesOf(reader, admission)) {
-      const faults = spec.limits.flatMap(item =>
+      const faults = (spec.limits ?? []).flatMap(item =>
         call.target.resource === 'pods' ? podFaults(object as Pod, item) : claimFaults(object as PersistentVolumeClaim, item)
       )
       const texts = [...new Set(faults)]

@@ -3,7 +3,7 @@
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
 import { type Pod, type RuntimeClass, runtimeClassKind } from '../../../kinds/index.js'
-import { field, semanticEqual } from '../../../object/index.js'
+import { field, sameQuantities, semanticEqual } from '../../../object/index.js'
 import { findEntry } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
 import type { Plugin } from '../plugin.js'
@@ -36,13 +36,13 @@ function* classOf(reader: CacheReader, pod: Pod): Flow<RuntimeClass> {
 
 function* checkOverhead(reader: CacheReader, pod: Pod): Flow<void> {
   const { overhead } = yield* classOf(reader, pod)
-  if (!semanticEqual(pod.spec.overhead, overhead?.podFixed)) throw refusedPod(pod, overhead === undefined ? overheadAlone : overheadOther)
+  if (!sameQuantities(pod.spec.overhead, overhead?.podFixed)) throw refusedPod(pod, overhead === undefined ? overheadAlone : overheadOther)
 }
 
 function* fillIn(reader: CacheReader, pod: Pod): Flow<void> {
   const { overhead, scheduling } = yield* classOf(reader, pod)
   const { spec } = pod
-  if (spec.overhead !== undefined && overhead !== undefined && !semanticEqual(spec.overhead, overhead.podFixed)) {
+  if (spec.overhead !== undefined && overhead !== undefined && !sameQuantities(spec.overhead, overhead.podFixed)) {
     throw refusedPod(pod, overheadOther)
   }
   if (overhead?.podFixed !== undefined) spec.overhead = overhead.podFixed

@@ -1,18 +1,27 @@
 // Encoding: an object as the bytes that the store keeps.
 
-import { type ApiObject, JsonWriter, type ObjectMeta } from '../../../object/index.js'
+import type { Kind } from '../../../kinds/index.js'
+import { type ApiObject, everyMap, JsonWriter, type MapIndex, mapsOf, type ObjectMeta, type Schemas } from '../../../object/index.js'
 
 const writer = new JsonWriter()
 
 /** `head`: the JSON up to the first member of metadata. Whatever resource version the object has is left out. */
-export function encoded(head: Uint8Array, object: ApiObject): Uint8Array {
+export function encoded(head: Uint8Array, object: ApiObject, maps: MapIndex | undefined): Uint8Array {
   const { metadata } = object
+  const ofMetadata = maps?.fields.get('metadata')
   writer.begin(head)
-  for (const name in metadata) if (name !== 'resourceVersion') writer.member(name, metadata[name as keyof ObjectMeta])
+  for (const name in metadata) if (name !== 'resourceVersion') writer.member(name, metadata[name as keyof ObjectMeta], ofMetadata)
   writer.close()
   for (const name in object) {
-    if (name !== 'kind' && name !== 'apiVersion' && name !== 'metadata') writer.member(name, object[name as keyof ApiObject])
+    if (name !== 'kind' && name !== 'apiVersion' && name !== 'metadata') writer.member(name, object[name as keyof ApiObject], maps)
   }
   writer.close()
   return writer.take()
+}
+
+/** Returns undefined until the schemas are loaded. */
+export function mapsOfKind(schemas: Schemas, { schema, schemaName }: Kind): MapIndex | undefined {
+  if (schema === undefined) return mapsOf(schemas, schemaName)
+  const metadata = mapsOf(schemas, 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta')
+  return metadata && { ...everyMap, fields: new Map([['metadata', metadata]]) }
 }

@@ -17,9 +17,9 @@ import {
   unpackedHead
 } from '../../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, selectableFields } from '../../../kinds/index.js'
-import type { ApiObject } from '../../../object/index.js'
+import type { ApiObject, MapIndex, Schemas } from '../../../object/index.js'
 import { Members, readJson, withoutNulls, writeJson } from '../../../object/index.js'
-import { encoded } from './encoding.js'
+import { encoded, mapsOfKind } from './encoding.js'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
@@ -51,16 +51,21 @@ export class EntryFormat {
   readBytes = 0
   readonly #labels = new Map<string, Labels | undefined>()
   readonly #head: Uint8Array
+  readonly #schemas: Schemas | undefined
+  #maps: MapIndex | undefined
 
-  constructor(kind: Kind) {
+  /** Only a format that writes objects needs `schemas`. */
+  constructor(kind: Kind, schemas?: Schemas) {
     this.kind = kind
+    this.#schemas = schemas
     const head = `{"kind":${JSON.stringify(kind.kind)},"apiVersion":${JSON.stringify(apiVersionOf(kind))},"metadata":{`
     this.#head = encoder.encode(head)
   }
 
   /** The bytes to store. Whatever resource version the object has is left out. */
   encode(object: ApiObject): Uint8Array {
-    return encoded(this.#head, object)
+    this.#maps ??= this.#schemas && mapsOfKind(this.#schemas, this.kind)
+    return encoded(this.#head, object, this.#maps)
   }
 
   /** Undefined: what is stored is no object of this kind (somebody else wrote it). */

@@ -10,6 +10,7 @@
 import sortedBtree from 'sorted-btree'
 import type { StoreEvent, StoreKeyValue, StoreWatchBatch } from '../../../../store/storage/index.js'
 import type { Kind } from '../../../kinds/index.js'
+import type { Schemas } from '../../../object/index.js'
 import { type Catalogue, prefixOf, type Resource, registryRoot } from '../../resources/catalogue.js'
 import { Entry, EntryFormat } from './entry.js'
 import { EntryIndex, type Indexed } from './entry-index.js'
@@ -214,8 +215,10 @@ export class WatchCache {
   readonly #unclaimed = new Map<string, Kept>()
   readonly #followers = new Map<string, ((cacher: Cacher) => void)[]>()
   #uncheckedBytes = 0
+  readonly #schemas: Schemas
 
   constructor(catalogue: Catalogue) {
+    this.#schemas = catalogue.schemas
     this.#claim(catalogue.all)
     catalogue.follow(({ added, removed }) => {
       this.#claim(added)
@@ -249,7 +252,7 @@ export class WatchCache {
     for (const { stored } of resources) {
       const known = this.#byName.get(stored.storedUnder)
       if (known?.format.kind === stored) continue
-      const cacher = new Cacher(stored)
+      const cacher = new Cacher(stored, new EntryFormat(stored, this.#schemas))
       cacher.reset(this.revision)
       // Another version of the kind, or another schema: who watched it begins anew, from a state that is read anew.
       for (const entry of known?.entries ?? []) cacher.load(entry)

@@ -99,7 +99,6 @@ function kindOf(definition: CustomResourceDefinition, version: DefinitionVersion
     },
     prepareForUpdate: hasStatus ? keepStatus : () => undefined,
     prepareForStatusUpdate: keepAllButTheStatus,
-    statusResets: { 'f:metadata': {}, 'f:spec': {} },
     generationChanged: (object, old) => !deepEqual({ ...object, metadata: undefined }, { ...old, metadata: undefined }),
     validateNew: object => rules.faults(object),
     validateUpdate: (object, old) => rules.updateFaults(object, old),
@@ -122,8 +121,10 @@ function keepAllButTheStatus(object: CustomObject, old: CustomObject): void {
   replaceMembers(object, old)
   object.metadata = { ...old.metadata }
   if (resourceVersion !== undefined) object.metadata.resourceVersion = resourceVersion
-  if (managedFields !== undefined) object.metadata.managedFields = managedFields
-  if (status === undefined) delete object.status
+  if (managedFields === undefined) delete object.metadata.managedFields
+  else object.metadata.managedFields = managedFields
+  // An applied null in place of no status is no change, and so passes validation upstream.
+  if (status === undefined || (status === null && old.status === undefined)) delete object.status
   else object.status = status
 }
 

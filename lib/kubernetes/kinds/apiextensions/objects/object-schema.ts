@@ -68,8 +68,6 @@ const text: ObjectSchema = { type: 'string' }
 const header = { apiVersion: text, kind: text, metadata: objectMeta }
 /** `additionalProperties: true` */
 const anything: ObjectSchema = { nullable: true }
-const noStructs: readonly string[] = []
-const rootStructs: readonly string[] = ['metadata']
 
 /** Of a whole object: its header is as every object's, whatever the definition says of it. */
 export function objectSchemaOf(schema: JsonSchema | undefined): ObjectSchema {
@@ -78,7 +76,6 @@ export function objectSchemaOf(schema: JsonSchema | undefined): ObjectSchema {
     ...root,
     type: 'object',
     properties: { ...root.properties, ...header },
-    structs: rootStructs,
     ...ofMetadataIn(schema)
   }
 }
@@ -93,7 +90,6 @@ export function schemaOf(json: JsonSchema): ObjectSchema {
   const items = itemsOf(json)
   const values = valuesOf(json)
   const own: ObjectSchema = {
-    structs: noStructs,
     ...(json.properties === undefined && !isEmbedded ? {} : { properties: propertiesOf(json, isEmbedded) }),
     ...(json.additionalProperties === true ? { additionalProperties: anything } : {}),
     ...(values === undefined ? {} : { additionalProperties: schemaOf(values) }),

@@ -117,7 +117,7 @@ function checkEphemeral(faults: Faults, container: EphemeralContainer, others: R
   if (targetContainerName && !others.has(targetContainerName)) faults.notFound('targetContainerName', targetContainerName)
   for (const name of notOfEphemeral) {
     const value = container[name]
-    const isEmpty = value === undefined || ((name === 'resources' || Array.isArray(value)) && Object.keys(value).length === 0)
+    const isEmpty = value === undefined || (name === 'resources' && Object.keys(value).length === 0)
     if (!isEmpty) faults.forbidden(name, detail)
   }
   container.volumeMounts?.forEach((mount, index) => {

@@ -1,0 +1,61 @@
+// Equality: whether two values are the same to Kubernetes (equality.Semantic in k8s.io/apimachinery).
+//
+// Upstream compares Go values. There, an empty list or map equals a missing one, but a pointer to an empty struct does not:
+// `namespaceSelector: {}` selects all namespaces. JSON spells a map and a struct alike, so the schema tells them apart before anything is
+// compared. Decoding drops empty maps (validate-nodes.ts) and storing fills in the structs that are no pointers (zeros.ts). Any `{}` that
+// only one of two such objects has is therefore a difference.
+
+import { deepEqual, isMap, setOwn, shallowCopy } from './meta.js'
+import { parseQuantity } from './quantity.js'
+import type { Schemas } from './schema.js'
+import { indexAt, type SchemaIndex, schemaIndexer } from './schema-index.js'
+
+/** Compares parts of decoded objects. A null and an empty list equal a missing value. */
+export function semanticEqual(a: unknown, b: unknown): boolean {
+  if (a === b || (isNil(a) && isNil(b))) return true
+  if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((item, index) => semanticEqual(item, b[index]))
+  if (!isMap(a) || !isMap(b)) return false
+  for (const name in a) if (!semanticEqual(a[name], Object.hasOwn(b, name) ? b[name] : undefined)) return false
+  for (const name in b) if (!Object.hasOwn(a, name) && !isNil(b[name])) return false
+  return true
+}
+
+const isNil = (value: unknown): boolean => value === undefined || value === null || (Array.isArray(value) && value.length === 0)
+
+type Texts = Readonly<Record<string, string>>
+
+/** Compares maps that a program has built, such as labels. An empty map equals a missing one. */
+export const sameMap = (a: Texts = {}, b: Texts = {}): boolean => deepEqual(a, b)
+
+/** `1Ki` and `1024` are the same quantity. */
+export function sameQuantity(a: unknown, b: unknown): boolean {
+  if (a === b || typeof a !== 'string' || typeof b !== 'string') return a === b
+  const [left, right] = [parseQuantity(a), parseQuantity(b)]
+  return left.ok && right.ok && left.quantity.nano === right.quantity.nano
+}
+
+export const sameQuantities = (a: Texts = {}, b: Texts = {}): boolean =>
+  Object.keys(a).length === Object.keys(b).length && Object.keys(a).every(name => sameQuantity(a[name], b[name]))
+
+const quantitiesOf = schemaIndexer(({ ref }) => ref === 'io.k8s.apimachinery.pkg.api.resource.Quantity' || undefined)
+
+/** Returns `old` with every unchanged quantity spelled as in `object`, so that `semanticEqual` finds them equal. Neither is changed. */
+export function withSpellingOf<T extends object>(schemas: Schemas, model: string, old: T, object: T): T {
+  const index = quantitiesOf(schemas, model)
+  return index === undefined ? old : (respelled(old, object, index) as T)
+}
+
+function respelled(old: unknown, now: unknown, index: SchemaIndex<true>): unknown {
+  if (old === now) return old
+  if (Array.isArray(old) && Array.isArray(now)) return old.map((item, at) => respelled(item, now[at], index))
+  if (!isMap(old) || !isMap(now)) return index.mark && sameQuantity(old, now) ? now : old
+  let result = old
+  for (const name in old) {
+    const inner = indexAt(index, name)
+    const part = inner === undefined ? old[name] : respelled(old[name], now[name], inner)
+    if (part === old[name]) continue
+    if (result === old) result = shallowCopy(old)
+    setOwn(result, name, part)
+  }
+  return result
+}
