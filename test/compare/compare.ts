@@ -1,15 +1,18 @@
 // Compare: what a real control plane 1.34 and kabuki make of the same requests. It found more than any suite did.
 //
 //     npm run compare                                  everything, on servers that it starts: the real ones from the PATH
-//     npm run compare -- --only drawn,job              `drawn`, `requests`, `controllers`, or stories whose names begin so
+//     npm run compare -- --only drawn,job              `drawn`, `fields`, `rollouts`, `requests`, `controllers`, or stories by name
 //     npm run compare -- REAL_KUBECONFIG OUR_KUBECONFIG   the drawn objects alone, on servers that run
 //
-// `--count 3000`, `--seed 1` and `--kind Pod` say what is drawn. Each difference is printed once, the real value first. The exit code is 1
-// if one of them is not in known.ts, and 2 if nothing could be compared. A new story is one entry in a list of stories/.
+// `--count 3000`, `--seed 1`, `--kind Pod` and `--field REGEXP` say what is drawn. Each difference is printed once, the real value first.
+// The exit code is 1 if one of them is not in known.ts, and 2 if nothing could be compared. A new story is one entry in a list of stories/.
 
 import { parseArgs } from 'node:util'
 import { ClusterStage, prepareCluster } from './cluster-stage.js'
 import { compareDrawn, type Drawing } from './drawn-objects.js'
+import { compareFields } from './fields/fields.js'
+import { fieldTrials, rolloutTrials } from './fields/plan.js'
+import type { Trial } from './fields/trial.js'
 import { Planes, requirePrograms } from './planes.js'
 import { Report } from './report.js'
 import { onBoth, Server } from './server.js'
@@ -20,6 +23,8 @@ const options = {
   count: { type: 'string', default: '3000' },
   seed: { type: 'string', default: '1' },
   kind: { type: 'string' },
+  exhaustive: { type: 'boolean', default: false },
+  field: { type: 'string' },
   only: { type: 'string' }
 } as const
 
@@ -41,11 +46,26 @@ async function run(): Promise<boolean> {
     stories.filter(({ name }) => only === undefined || only.some(word => word === group || name.startsWith(word)))
   const [requests, controllers] = [chosen('requests', requestStories), chosen('controllers', controllerStories)]
   const draws = only === undefined || only.includes('drawn')
-  if (!draws && requests.length + controllers.length === 0) throw new Error(`--only: no story is called ${values.only}`)
+  const selection = {
+    ...drawing,
+    isExhaustive: values.exhaustive,
+    field: values.field === undefined ? undefined : new RegExp(values.field)
+  }
+  const fields = only?.includes('fields') === false ? [] : fieldTrials(selection)
+  const rollouts = only?.includes('rollouts') === false ? [] : rolloutTrials(selection)
+  if (!draws && [requests, controllers, fields, rollouts].flat().length === 0) throw new Error('--only, --kind and --field select nothing')
   requirePrograms()
   if (draws || requests.length > 0) await compareApiServers(report, requests, draws ? drawing : undefined)
   if (controllers.length > 0) await compareClusters(report, controllers)
+  if (fields.length > 0) await compareTrials(report, fields, 'startApiServers')
+  if (rollouts.length > 0) await compareTrials(report, rollouts, 'startClusters')
   return report.finish(only === undefined)
+}
+
+async function compareTrials(report: Report, trials: readonly Trial[], start: 'startApiServers' | 'startClusters'): Promise<void> {
+  const planes = new Planes()
+  await compareFields(await planes[start](), report, trials)
+  planes.stop()
 }
 
 /** One story after the other: the first ones look at all that a new server has. */

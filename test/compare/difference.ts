@@ -31,7 +31,7 @@ const identities: Readonly<Record<string, (item: any) => string>> = {
 
 export function plain(value: unknown, field = ''): Json {
   if (drawnFields.has(field) && typeof value !== 'object' && value !== '' && value !== 0) return field.toUpperCase()
-  if (typeof value === 'string') return drawnTexts.reduce((text, [pattern, word]) => text.replace(pattern, word), value)
+  if (typeof value === 'string') return plainText(value)
   if (typeof value !== 'object' || value === null) return (value ?? null) as Json
   if (!Array.isArray(value)) return Object.fromEntries(Object.entries(value).map(([name, part]) => [plain(name), plain(part, name)]))
   const items = value.map(item => plain(item))
@@ -40,6 +40,19 @@ export function plain(value: unknown, field = ''): Json {
   const names = new Set(given).size === given.length ? given : given.map((name, index) => `${name} ${value[index]?.apiVersion}`)
   const isKeyed = names.length > 0 && new Set(names).size === names.length
   return isKeyed ? Object.fromEntries(names.map((name, index) => [`[${name}]`, items[index] as Json])) : items
+}
+
+const plainText = (text: string): string =>
+  /[\d-]/.test(text) ? drawnTexts.reduce((rest, [pattern, word]) => rest.replace(pattern, word), text) : text
+
+/** Whether `differences` would find none between the plain forms. It is much faster, since most values need no plain form. */
+export function areAlike(real: any, own: any, field = ''): boolean {
+  if (real === own) return true
+  if (real?.constructor === own?.constructor && typeof real === 'object' && real !== null) {
+    const names = Object.keys(real)
+    if (names.length === Object.keys(own).length && names.every(name => name in own && areAlike(real[name], own[name], name))) return true
+  }
+  return differences(plain(real, field), plain(own, field)).length === 0
 }
 
 export function differences(real: Json | undefined, own: Json | undefined, path = ''): Difference[] {

@@ -34,9 +34,17 @@ export async function compareDrawn(servers: Pair<Server>, report: Report, { coun
     const change = mutator.change({ ...fields, metadata: { name: 'x' } }, { ref: served.schemaName }) as object
     const object = { ...change, apiVersion, kind }
     const answers = await create(`${collectionOf(served, namespace)}?dryRun=All`, object)
-    report.compare(`drawn: ${kind}`, briefly(answers), `of ${JSON.stringify(object)}`)
+    report.compare(`drawn: ${kind}`, briefly(answers, gistOf), `of ${JSON.stringify(object)}`)
   }
   for (let index = 0; index < count; index += together) {
     await Promise.all(Array.from({ length: together }, (_, at) => compare(drawn[(index + at) % drawn.length] as ApiObject)))
   }
 }
+
+/** Removes from a fault how it prints a struct, a control character, an empty key or a syntax error. */
+const gistOf = (text: string): string =>
+  text
+    .replace(/ value: (null|[[{].*[\]}])(?=:|$)/, ' value')
+    .replaceAll('\\x00', '\\u0000')
+    .replace(/^(\S+)(\[\]|\.): /, '$1: ')
+    .replace(/ERROR: <input>\S+ Syntax error.*/s, 'a syntax error')

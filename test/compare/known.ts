@@ -2,6 +2,8 @@
 //
 // "It saves a write" or "it saves some code" is no reason. What a client can observe also has a line in docs/fidelity.
 
+import { knownOfFields } from './fields/known.js'
+
 export interface Known {
   /** Where, as it is printed: `STORY: STEP`. Absent: anywhere. */
   readonly at?: RegExp
@@ -11,6 +13,8 @@ export interface Known {
 }
 
 export const known: readonly Known[] = [
+  ...knownOfFields,
+
   // Each server's own.
   {
     is: /^\[default\/kubernetes\](\.spec\.ports\.0\.targetPort|: absent)|^body\.jwks_uri: "https:\/\/ADDRESS:/,
@@ -102,22 +106,18 @@ export const known: readonly Known[] = [
     why: 'of several bindings that allow something, upstream names the first in the order of a Go map'
   },
   {
-    is: /fieldsV1(\..*f:(hostnameOverride|volumes|volumeMounts|perDeviceNodeSelection)|\.f:status): \{.* \| absent$/,
-    at: /^(pods: POST pods\?dryRun|drawn: (Pod|ResourceSlice|ServiceCIDR)$)/,
-    why: 'upstream records an owner for fields that it then drops: those of closed gates, and the status of a new ServiceCIDR'
+    at: /^drawn/,
+    is: /^faults\[.*\]\.text: |^body\.message: .*error looking up service account .* \| .*error looking up service account /s,
+    why: 'both report the same fault, but upstream prints its internal Go structs, escapes odd names as Go does, and lists several CEL syntax errors'
   },
   {
-    at: /^drawn: (ServiceAccount|FlowSchema)$/,
-    is: /^body\.metadata\.managedFields: absent \| /,
-    why: 'upstream logs an error and records no owners at all if an item of a list lacks its key; kabuki records the others'
+    at: /^drawn: ResourceClaim/,
+    is: /^faults\[\S+\.(distinctAttribute: .* \| absent$|matchAttribute: Required value\]: absent)/,
+    why: 'upstream 1.34 validates distinctAttribute although its gate is closed; kabuki drops it first'
   },
   {
     is: /^order: /,
     why: "upstream tells some faults twice, and those of labels in the order of Go's maps, which changes with each request"
-  },
-  {
-    is: /: null \| \[\]$|fieldsV1\.f:(endpoints|ports): absent \| \{\}$|managedFields: absent \| .*\{"f:spec":\{"f:limits":\{\}\}\}/,
-    why: 'an empty list is stored as it was sent; upstream makes it null on the way through protobuf, and every client reads both alike'
   },
   {
     at: /^drawn/,

@@ -32,8 +32,15 @@ export class Report {
     console.log([place, ...[...lines, context].filter(Boolean).map(line => `  ${line.slice(0, lineCharsMax)}`)].join('\n'))
   }
 
+  /** Prints the unknown differences as one finding, for a caller that recognizes repeats by itself. */
+  show(place: string, views: Pair<unknown>, context: readonly string[]): void {
+    const lines = [...this.unknown(place, views).map(textOf), ...context]
+    this.fail(place, lines.map(line => line.slice(0, lineCharsMax)).join('\n  '))
+  }
+
   /** A story that cannot go on is a difference, too. */
   fail(place: string, why: string): void {
+    if (this.#printed.has(`${place}: ${why}`)) return
     this.#printed.add(`${place}: ${why}`)
     console.log(`${place}\n  ${why}`)
   }

@@ -67,6 +67,11 @@ export class Stage {
     this.report.compare(`${this.namespace}: GET ${path}`, await onBoth(this.servers, async one => shown((await one.send(request)).body)))
   }
 
+  /** Compares the results of a function that talks to each server by itself. */
+  async compute(step: string, resultOf: (server: Server) => Promise<unknown>): Promise<void> {
+    this.report.compare(`${this.namespace}: ${step}`, await onBoth(this.servers, resultOf))
+  }
+
   /**
    * Begins to watch. What it answers compares the events since then, one by one. A watch begins with what the cache has: on an etcd before
    * 3.4.31 a real server cannot begin one with the latest state.
@@ -133,19 +138,19 @@ export function collectionOf({ group, version, namespaced, plural }: Kind, names
   return `${root}${namespaced && namespace !== undefined ? `/namespaces/${namespace}` : ''}/${plural}`
 }
 
-/** Answers with other codes differ in everything: of them one line is enough. */
-export function briefly(answers: Pair<Answer>): Pair<unknown> {
+/** Answers with other codes differ in everything: of them one line is enough. `gistOf` says what identifies a fault. */
+export function briefly(answers: Pair<Answer>, gistOf = (text: string) => text): Pair<unknown> {
   const [real, own] = answers
   const brief = ({ status, body }: Answer) => ({ answer: `${status} ${body?.message ?? (typeof body === 'string' ? body : '')}`.trim() })
-  return real.status === own.status ? [byFaults(real), byFaults(own)] : [brief(real), brief(own)]
+  return real.status === own.status ? [byFaults(real, gistOf), byFaults(own, gistOf)] : [brief(real), brief(own)]
 }
 
 /** The faults of an invalid object by their texts, and their order apart. Its message repeats them. */
-function byFaults(answer: Answer): object {
+function byFaults(answer: Answer, gistOf: (text: string) => string): object {
   const { message, details, ...body } = answer.body ?? {}
   if (answer.status !== 422 || !(details?.causes?.length > 0)) return answer
   const texts: string[] = details.causes.map((cause: any) => `${cause.field}: ${cause.message}`)
-  const faults = Object.fromEntries(texts.map((text, index) => [`[${text}]`, details.causes[index].reason]))
+  const faults = Object.fromEntries(texts.map((text, index) => [`[${gistOf(text)}]`, { reason: details.causes[index].reason, text }]))
   const head = message.slice(0, message.indexOf(' is invalid: '))
   return { ...answer, body: { ...body, head, details: { ...details, causes: null } }, faults, order: texts.join(', ') }
 }

@@ -5,8 +5,9 @@ import { customStories } from './custom.js'
 import { documentStories } from './documents.js'
 import { kindStories } from './kinds.js'
 import { namespaceStories } from './namespaces.js'
+import { updateStory } from './updates.js'
 import { verbStories } from './verbs.js'
 import { workloadStories } from './workloads.js'
 
-export const requestStories = [...documentStories, ...verbStories, ...kindStories, ...customStories]
+export const requestStories = [...documentStories, ...verbStories, ...kindStories, ...customStories, updateStory]
 export const controllerStories = [...workloadStories, ...batchStories, ...namespaceStories]

@@ -1,0 +1,67 @@
+// Field: one place in the schema of a kind, and how to read and replace the value there.
+
+import type { Schema } from '../../../lib/kubernetes/object/index.js'
+import { models } from '../../kubernetes/kinds/drawn.js'
+
+/** A number is the index of a list item. */
+export type Path = readonly (string | number)[]
+
+export interface Field {
+  readonly path: Path
+  readonly schema: Schema
+  /** The model and its field, such as `core.v1.Container.image`. Many paths lead to one declaration. */
+  readonly declaration: string
+}
+
+export const resolved = (schema: Schema): Schema => (schema.ref === undefined ? schema : (models[schema.ref] as Schema))
+
+export function childOf(parent: Schema, step: string | number): Schema {
+  const { items, properties, additionalProperties } = resolved(parent)
+  return items ?? properties?.[step] ?? additionalProperties ?? {}
+}
+
+/** `core.v1.Container` */
+export const modelOf = ({ ref = '' }: Schema): string => ref.split('.').slice(-3).join('.')
+
+/** The key under which a map gets its entry. */
+export const keyOf = ({ goType }: Schema): string => (goType === 'v1.ResourceList' ? 'memory' : 'a')
+
+/** Lists every field below a schema, and one item of each list and map. A model that contains itself is entered once. */
+export function fieldsOf(schema: Schema, path: Path = [], declaration = '', outer: readonly string[] = []): Field[] {
+  if (schema.ref !== undefined && outer.includes(schema.ref)) return []
+  const { properties, items, additionalProperties } = resolved(schema)
+  const isStorage = path.includes('capacity') || /VolumeResource|ClaimStatus/.test(declaration)
+  const key = isStorage && /Volume/.test(declaration) ? 'storage' : keyOf(schema)
+  const steps = items ? [0] : additionalProperties ? [key] : Object.keys(properties ?? {})
+  return steps.flatMap(step => {
+    const field = { path: [...path, step], schema: childOf(schema, step), declaration: `${modelOf(schema) || declaration}.${step}` }
+    return [field, ...fieldsOf(field.schema, field.path, field.declaration, [...outer, schema.ref ?? ''])]
+  })
+}
+
+export const valueAt = (object: any, path: Path): any => path.reduce((part, step) => part?.[step], object)
+
+/** Returns a copy with that value at the path; undefined removes it. Parents that are missing come from `sample`. */
+export function withValue(object: any, [step, ...rest]: Path, value: unknown, sample?: any): any {
+  if (step === undefined) return value
+  const parent = object ?? sample ?? (typeof step === 'number' ? [] : {})
+  const part = withValue(parent[step], rest, value, sample?.[step])
+  if (typeof step === 'number') return [...parent.slice(0, step), ...(part === undefined ? [] : [part]), ...parent.slice(step + 1)]
+  const { [step]: _, ...others } = parent
+  return part === undefined ? others : { ...parent, [step]: part }
+}
+
+/** Lists the paths of all parts of a value, outer ones first. */
+export function pathsIn(value: unknown, path: Path = []): Path[] {
+  if (typeof value !== 'object' || value === null) return []
+  return Object.entries(value).flatMap(([name, part]) => {
+    const own = [...path, Array.isArray(value) ? Number(name) : name]
+    return [own, ...pathsIn(part, own)]
+  })
+}
+
+/** Whether the field is, or lies in, a list or struct that has one owner as a whole. */
+export function isInAtomic(schema: Schema, [step, ...rest]: Path): boolean {
+  const { listType, mapType } = { ...resolved(schema), ...schema }
+  return listType === 'atomic' || mapType === 'atomic' || (step !== undefined && isInAtomic(childOf(schema, step), rest))
+}

@@ -1,0 +1,48 @@
+// The plan of the comparison covers what it says, and a failing trial shrinks.
+
+import t from 'tap'
+import { areAlike } from '../difference.js'
+import { valueAt } from './field.js'
+import { fieldTrials, titleOf } from './plan.js'
+import { shrink } from './shrink.js'
+
+const trials = [1, 2, 3].flatMap(seed => fieldTrials({ seed, kind: undefined, field: undefined, isExhaustive: false }))
+
+/** Returns the keys whose trials have fewer different steps than they should. */
+function incomplete(keyOf, stepOf, countOf): string[] {
+  const seen = new Map()
+  for (const trial of trials) {
+    const key = keyOf(trial)
+    if (!seen.has(key)) seen.set(key, { steps: new Set(), count: countOf(trial) })
+    for (const step of trial.steps) seen.get(key).steps.add(stepOf(step))
+  }
+  return [...seen].filter(([, { steps, count }]) => steps.size < count).map(([key]) => key)
+}
+
+t.test('three seeds cover every value, method and subresource', async t => {
+  t.strictSame(
+    trials
+      .slice(0, 1000)
+      .filter(({ sample, field }) => valueAt(sample, field.path) === undefined)
+      .map(titleOf),
+    [],
+    'samples have their field'
+  )
+  const table = [
+    [titleOf, step => step.value, () => 5],
+    [titleOf, step => step.subresource, trial => trial.subject.subresources.length],
+    [trial => trial.field.declaration, step => `${step.value} ${step.method}`, () => 30]
+  ]
+  for (const row of table) t.strictSame(incomplete(...row), [])
+})
+
+t.test('a trial shrinks to the steps and fields that it needs', async t => {
+  const trial = { field: { path: ['spec', 'a'] }, sample: { spec: { a: 1, b: 1, c: 1 }, status: {} }, steps: [1, 2, 3, 4, 5, 6] }
+  const { steps, sample } = await shrink(trial, async one => one.steps.includes(2) && one.sample.spec.c === 1)
+  t.strictSame([steps, sample], [[2, 6], { spec: { a: 1, c: 1 } }])
+})
+
+t.test("the quick comparison ignores only what is a server's own", async t => {
+  t.ok(areAlike({ metadata: { resourceVersion: '1' } }, { metadata: { resourceVersion: '2' } }))
+  for (const other of [{}, { a: null }, { a: [] }, { a: { b: 1 } }]) t.notOk(areAlike({ a: {} }, other), JSON.stringify(other))
+})

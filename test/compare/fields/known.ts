@@ -1,0 +1,123 @@
+// Known: the differences by intent that the comparison of fields meets. They are part of the list in ../known.ts.
+
+import type { Known } from '../known.js'
+
+export const knownOfFields: readonly Known[] = [
+  // Go's values differ where their JSON does not.
+  {
+    at: /(: (absent|null|empty)|resourceFieldRef.*|downwardAPI.*) by (update|\S+-patch).*, a no-op in an atomic value$/,
+    is: /^object\.metadata\.managedFields/,
+    why: 'inside an atomic value, upstream takes an empty list for a change of a missing one, and an unset quantity for a change of "0", and moves its ownership; kabuki compares what is stored'
+  },
+  {
+    at: /WebhookConfiguration\.webhooks.*: (absent|null|empty) by /,
+    is: /^object\.metadata\.generation: /,
+    why: 'upstream raises the generation of a webhook configuration whenever it is sent an empty list, although it stores the same object'
+  },
+  {
+    at: /(claims|limits|requests|managedFields|finalizers|ownerReferences|StorageClass\.parameters)(: empty|\.(0|a|memory): (absent|null)) by /,
+    is: /^answer: "422 .*: Forbidden: (updates to parameters are forbidden\.|claims may not be set for Resources at pod-level|cannot be set( for an Ephemeral Container)?)" \| "20/,
+    why: "upstream rejects even an empty list or map in a pod's own claims, an ephemeral container's resources, the metadata of a claim template, and in place of a StorageClass's missing parameters; kabuki's decoder has dropped it by then"
+  },
+  {
+    at: /CustomResourceDefinition\.status\.conditions/,
+    is: /^object\.status\.conditions: \[\] \| null$/,
+    why: 'upstream stores a CustomResourceDefinition as JSON, which keeps an empty list; its controllers fill this one at once'
+  },
+  {
+    at: /PodDisruptionBudget\.status\.disruptedPods\.a: /,
+    is: /^answer: "200" \| "4(22 the server rejected|09 Apply)|f:disruptedPods|disruptedPods(\.a)?: (null|\{"a":null\}) \| /,
+    why: 'upstream keeps a null in this map as the zero time; kabuki reads every null in a built-in kind as absent'
+  },
+  {
+    at: /(Secret\.data|ConfigMap\.binaryData)\.a: null by /,
+    is: /^object\.metadata\.managedFields|^answer: "409 Apply/,
+    why: 'upstream takes null bytes for a change of empty ones, although it stores both alike'
+  },
+
+  // Items without their key.
+  {
+    at: /^drawn: (ServiceAccount|FlowSchema|PriorityLevelConfiguration)$|(ServiceAccount\.secrets|(FlowSchema|PriorityLevelConfiguration)\.status\.conditions|Widget\.\w+\.keyed)/,
+    is: /^(body|object)\.metadata\.managedFields: absent \| |^answer: "500 failed to create (manager for existing fields|typed live object)/,
+    why: 'if an item of a list lacks its key, upstream drops all of managedFields and fails every later apply; kabuki tracks the other fields'
+  },
+  {
+    at: /\.0\.\w+: null by strategic-merge-patch/,
+    is: /^object\.[\w.]+\.\d\.\w+: (""|"[ab]") \| (""|"[ab]")$/,
+    why: 'upstream moves items that have the same empty key next to each other; kabuki keeps their order'
+  },
+
+  // Upstream's accidents.
+  {
+    at: /\.metadata\.managedFields\.0/,
+    is: / \| "400 metadata\.managedFields must be nil"$/,
+    why: 'an apply may not have managedFields; upstream overlooks those that it cannot decode'
+  },
+  {
+    at: /^fields: \S+ [\w/]+\.(apiVersion|kind): (absent|null|empty|other) by (json|merge)-patch/,
+    is: /^answer: "(200|400|500).* \| "422 /,
+    why: "a patch that removes or changes an object's type is always invalid here; upstream's response depends on which decoder it reaches"
+  },
+  {
+    at: /\.metadata\.deletion\w+: \w+ by create$/,
+    is: /^object\.metadata\.deletion\w+: .* \| absent$/,
+    why: 'an apply upstream can create an object that is already being deleted, and that nothing ever removes; a POST cannot on either server'
+  },
+  {
+    at: /\/scale\./,
+    is: /^object\.metadata\.managedFields: \[\{/,
+    why: 'a write of a scale that leaves the replicas alone gives their manager two entries upstream, one of which the next write loses'
+  },
+  {
+    at: /Widget\/scale\..* by apply/,
+    is: /^answer: "500 .*request to convert CR to an invalid group\/version: autoscaling\/v1" \| /,
+    why: 'upstream 1.34 fails with an internal error when the scale of a custom object is applied; here that works as for built-in kinds'
+  },
+  {
+    at: /\.runtimeClassName: empty by /,
+    is: /^answer: "500 resource name may not be empty" \| "422 /,
+    why: "an empty name of a RuntimeClass is the client's mistake; upstream's 500 would make it try again"
+  },
+  {
+    at: /\.distinctAttribute: /,
+    is: /distinctAttribute: "\w*" \| absent$|^answer: "422 .*field is immutable" \| "200"|^object\.metadata\.managedFields/,
+    why: "upstream 1.34 means to drop this field while its gate is closed, but keeps it; kabuki's scheduler would ignore it, so it is dropped"
+  },
+  {
+    at: /\.volumes\.0\.image|^(pods|drawn): /,
+    is: /^(body|object)\.metadata\.managedFields.*f:volumes.*f:image/,
+    why: 'while its gate is closed an image volume is dropped on both servers, but here it first gets a pull policy, which its manager owns'
+  },
+  {
+    at: /(APIService|CustomResourceDefinition|FlowSchema)\.metadata\.selfLink/,
+    is: /^object\.metadata\.selfLink: /,
+    why: 'these kinds are written by dry run, and upstream clears selfLink only when it stores an object'
+  },
+  {
+    at: /Widget\/scale\..* by (update|\S+-patch)/,
+    is: /^object\.metadata\.managedFields.*: absent \| /,
+    why: "any write to a custom object's scale leaves its replicas without an owner upstream; here they are owned as those of built-in kinds"
+  },
+  {
+    at: /Widget\.metadata\.managedFields/,
+    is: /^object\.metadata\.managedFields: absent \| /,
+    why: 'an entry of another group makes upstream drop all managedFields of a custom object; kabuki drops that entry'
+  },
+  {
+    at: /\.deprecatedTopology/,
+    is: /^object\.metadata\.generation: /,
+    why: 'upstream counts a change of this field before it drops the field; the stored slice is the same'
+  },
+
+  // Timing.
+  {
+    at: /CustomResourceDefinition\.spec\.(names|conversion)/,
+    is: /acceptedNames|conditions\[Established\]/,
+    why: "changed names and CA bundles are accepted in the same write; upstream's controller accepts them a moment later"
+  },
+  {
+    at: / by apply/,
+    is: /^object\.metadata\.managedFields\[[^\]]+\]\.time: /,
+    why: 'whether an apply that changes nothing gets a time depends on the order of the entries, and so on the second in which each was written'
+  }
+]

@@ -1,0 +1,61 @@
+// Requests: one change of one field, as each method of the API spells it.
+
+import { isMap, type Schema } from '../../../lib/kubernetes/object/index.js'
+import type { Request } from '../server.js'
+import { childOf, type Path, valueAt, withValue } from './field.js'
+
+/** `apply` states the whole sample, and `apply-field` only the field and the keys that lead to it. */
+export const methods = ['update', 'json-patch', 'merge-patch', 'strategic-merge-patch', 'apply', 'apply-field'] as const
+export type Method = (typeof methods)[number]
+
+export interface Change {
+  readonly schema: Schema
+  readonly path: Path
+  /** Undefined removes the field. */
+  readonly value: unknown
+  readonly sample: any
+  /** The object as the server has it now. */
+  readonly current: any
+}
+
+export function requestFor(method: Method, change: Change): Omit<Request, 'path'> {
+  if (method === 'update') return { method: 'PUT', body: wantedBy(change) }
+  const type = method.startsWith('apply') ? 'apply-patch+yaml' : `${method}+json`
+  return { method: 'PATCH', body: patches[method](change), headers: { 'content-type': `application/${type}` } }
+}
+
+const wantedBy = ({ current, path, value, sample }: Change) => withValue(current, path, value, sample)
+
+/** Shortens the path to the first part that the object lacks, since a patch has to bring that part whole. */
+function reachable({ current, path }: Change): Path {
+  const missing = path.findIndex((_, index) => (valueAt(current, path.slice(0, index + 1)) ?? null) === null)
+  return missing < 0 ? path : path.slice(0, missing + 1)
+}
+
+const patches = {
+  'json-patch'(change: Change) {
+    const path = reachable(change)
+    const value = path.length === change.path.length ? change.value : valueAt(wantedBy(change), path)
+    const op = value === undefined ? 'remove' : valueAt(change.current, path) === undefined ? 'add' : 'replace'
+    return [{ op, path: `/${path.join('/')}`, value }]
+  },
+  'merge-patch': (change: Change) => branchOf(wantedBy(change), change.schema, reachable(change), null, () => undefined),
+  'strategic-merge-patch': (change: Change) =>
+    branchOf(wantedBy(change), change.schema, reachable(change), null, ({ patchMergeKey: key }) => (key === undefined ? key : [key])),
+  apply: ({ sample, path, value }: Change) => withValue(sample, path, value),
+  'apply-field'({ sample, path, value, schema }: Change) {
+    const { apiVersion, kind, metadata } = sample
+    const branch = branchOf(withValue(sample, path, value), schema, path, undefined, list => list.listMapKeys)
+    return { apiVersion, kind, ...branch, metadata: { name: metadata.name, ...branch.metadata } }
+  }
+}
+
+/** Keeps only what lies on the path. A list without keys stays whole, and `absent` stands for a field that is not there. */
+function branchOf(value: any, schema: Schema, path: Path, absent: unknown, keysOf: (list: Schema) => readonly string[] | undefined): any {
+  const [step, ...rest] = path
+  if (step === undefined) return value === undefined ? absent : value
+  const keys = keysOf(schema)
+  if (Array.isArray(value) && (keys === undefined || !isMap(value[0]))) return value
+  const branch = branchOf(value[step], childOf(schema, step), rest, absent, keysOf)
+  return Array.isArray(value) ? [{ ...Object.fromEntries((keys ?? []).map(key => [key, value[0][key]])), ...branch }] : { [step]: branch }
+}

@@ -1,0 +1,80 @@
+// Samples: for any field, a small valid object that has it, and the values that the field is changed to.
+
+import { readFileSync } from 'node:fs'
+import { parse } from 'yaml'
+import { isMap, type Schema } from '../../../lib/kubernetes/object/index.js'
+import { enumOf } from '../../../lib/kubernetes/openapi/enums.js'
+import { childOf, keyOf, modelOf, type Path, resolved, valueAt } from './field.js'
+
+const examples: Record<string, object[]> = parse(readFileSync('test/compare/fields/examples.yaml', 'utf8'))
+
+/** A valid value and another one, by format or type. The two quantities are one amount in two spellings. */
+const scalars: Record<string, readonly [unknown, unknown]> = {
+  quantity: ['1Ki', '1024'],
+  'date-time': ['2001-01-01T00:00:00Z', '2002-01-01T00:00:00Z'],
+  'date-time-micro': ['2001-01-01T00:00:00.000000Z', '2002-01-01T00:00:00.000000Z'],
+  'int-or-string': [1, '10%'],
+  byte: ['YQ==', 'Yg=='],
+  string: ['a', 'b'],
+  integer: [1, 2],
+  number: [1.5, 2],
+  boolean: [true, false]
+}
+
+function choicesOf(given: Schema): readonly unknown[] | undefined {
+  const { goType, format = '', type = '' } = resolved(given)
+  return enumOf(goType)?.filter(Boolean) ?? scalars[format] ?? scalars[type]
+}
+
+/** Builds a valid value that has the field at `path`. `given` is what an outer example says of it, and wins. */
+export function sampleOf(schema: Schema, path: Path = [], given?: any): any {
+  const { properties, items, additionalProperties, required = [] } = resolved(schema)
+  const [step, ...rest] = path
+  if (items) return (given ?? [undefined]).map((item: unknown, index: number) => sampleOf(items, index === step ? rest : [], item))
+  if (!properties && !additionalProperties) return given ?? choicesOf(schema)?.[0] ?? { a: 'a' }
+  const value = properties ? merged(exampleFor(schema, path), given) : (given ?? { [step ?? keyOf(schema)]: undefined })
+  const names = new Set([...required, ...Object.keys(value).filter(name => value[name] !== null), ...(step === undefined ? [] : [step])])
+  return Object.fromEntries(
+    [...names].map(name => [name, sampleOf(childOf(schema, name), name === step ? rest : [], value[name] ?? undefined)])
+  )
+}
+
+/** Returns the first example, merged with the one that has most of the path. */
+function exampleFor(schema: Schema, path: Path): object {
+  const model = modelOf(schema)
+  const [first = {}, ...others] = examples[model] ?? examples[model.split('.').at(-1) ?? ''] ?? []
+  const depthIn = (example: object) => path.filter((_, index) => (valueAt(example, path.slice(0, index + 1)) ?? null) !== null).length
+  return merged(
+    first,
+    others.reduce((best, example) => (depthIn(example) > depthIn(best) ? example : best), first)
+  )
+}
+
+function merged(base: any, over: any): any {
+  if (!isMap(base) || !isMap(over)) return over === undefined ? base : over
+  return Object.fromEntries(Object.keys({ ...base, ...over }).map(name => [name, merged(base[name], over[name])]))
+}
+
+/** `other` differs from `valid`, and is often valid too: it shows whether a field may change. */
+export const valueNames = ['absent', 'null', 'empty', 'valid', 'other'] as const
+export type ValueName = (typeof valueNames)[number]
+
+export function valueCalled(name: ValueName, schema: Schema, valid: any): unknown {
+  if (name === 'absent') return undefined
+  if (name === 'null') return null
+  if (name === 'valid') return valid
+  if (name === 'other') return otherThan(valid, schema)
+  if (resolved(schema).format === 'quantity') return '0'
+  return Array.isArray(valid) ? [] : { string: '', number: 0, boolean: false, object: {} }[typeof valid as 'string']
+}
+
+function otherThan(valid: any, schema: Schema): unknown {
+  if (Array.isArray(valid)) return [...valid, otherThan(valid[0], childOf(schema, 0))]
+  if (isMap(valid)) {
+    const name = 'name' in valid ? 'name' : Object.keys(valid)[0]
+    return name === undefined ? valid : { ...valid, [name]: otherThan(valid[name], childOf(schema, name)) }
+  }
+  if (resolved(schema).type === 'integer') return valid + 1
+  if (/^192\.0\.2\./.test(valid)) return valid.replace('192.0.2.', '198.51.100.')
+  return choicesOf(schema)?.findLast(choice => choice !== valid) ?? 'b'
+}

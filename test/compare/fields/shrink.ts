@@ -1,0 +1,23 @@
+// Shrink: reduces a trial to the fewest steps and the smallest object that still fail.
+
+import { pathsIn, withValue } from './field.js'
+import type { Trial } from './trial.js'
+
+export async function shrink(given: Trial, fails: (trial: Trial) => Promise<boolean>): Promise<Trial> {
+  let trial = given
+  const attempt = async (change: Partial<Trial>): Promise<boolean> => {
+    const isKept = await fails({ ...trial, ...change })
+    if (isKept) trial = { ...trial, ...change }
+    return isKept
+  }
+  // The last step stays, since it is the one that fails.
+  for (let size = trial.steps.length - 1; size >= 1; size >>= 1) {
+    for (let at = 0; at + size < trial.steps.length; ) {
+      if (!(await attempt({ steps: [...trial.steps.slice(0, at), ...trial.steps.slice(at + size)] }))) at += size
+    }
+  }
+  const { path } = trial.field
+  const isBeside = (other: typeof path) => other.findIndex((step, index) => step !== path[index]) === other.length - 1
+  for (const other of pathsIn(trial.sample).filter(isBeside)) await attempt({ sample: withValue(trial.sample, other, undefined) })
+  return trial
+}

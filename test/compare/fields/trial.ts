@@ -1,0 +1,219 @@
+// Trial: one object is created on both servers, and one of its fields is changed step by step until the servers differ.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { areAlike } from '../difference.js'
+import { type Answer, onBoth, type Pair, type Request, type Server } from '../server.js'
+import { type Field, valueAt, withValue } from './field.js'
+import { type Method, requestFor } from './requests.js'
+import { sampleOf, type ValueName, valueCalled } from './samples.js'
+import { homeOf, isReconciled, named, type Subject } from './subjects.js'
+
+export interface Step {
+  readonly value: ValueName
+  readonly method: Method
+  readonly subresource: string
+  readonly manager: 'one' | 'two'
+  readonly force: boolean
+}
+
+export interface Trial {
+  readonly subject: Subject
+  readonly field: Field
+  /** A valid object that has the field. */
+  readonly sample: any
+  /** How manager `one` creates the object. `bare` is the smallest object of the kind, in place of the sample. */
+  readonly creation: { readonly value: ValueName | 'bare'; readonly isApplied: boolean }
+  readonly steps: readonly Step[]
+  /** Controllers run, and the workload's number of revisions is compared in place of the object. */
+  readonly countsRevisions: boolean
+}
+
+export interface Outcome {
+  /** The index of the last step that ran; -1 is the creation. */
+  readonly last: number
+  /** Whether upstream accepted the valid value. */
+  readonly tookValid: boolean
+  /** Whether the last step changed nothing upstream, except for `managedFields`. */
+  readonly isNoOp: boolean
+  /** What the servers showed after the last step, if it differs. */
+  readonly views?: Pair<unknown>
+  /** The requests that upstream got. */
+  readonly requests: readonly Request[]
+}
+
+const pollMs = 40
+const lookMs = 200
+const looksMax = 10
+const waitMsMax = 120_000
+
+let objects = 0
+
+export async function runTrial(servers: Pair<Server>, trial: Trial): Promise<Outcome> {
+  const number = ++objects
+  const sides: Pair<Side> = [new Side(servers[0], trial, number), new Side(servers[1], trial, number)]
+  const [real] = sides
+  let last = -1
+  let views = comparable(await onBoth(sides, side => side.create()))
+  let differs = !areAlike(...views)
+  for (const step of real.isCreated ? trial.steps : []) {
+    if (differs) break
+    last++
+    // Entries are sorted by the second in which they were written, so the first one may not be the same on both servers.
+    if (trial.field.path[1] === 'managedFields' && real.managers !== sides[1].managers) continue
+    views = comparable(await onBoth(sides, side => side.take(step)))
+    // A workload can roll without a new generation, so nothing tells when its controller is done.
+    for (let looks = trial.countsRevisions ? looksMax : 0; looks > 0 && 'revisions' in views[0] && !areAlike(...views); looks--) {
+      await sleep(lookMs)
+      views = await onBoth(sides, side => side.revisions())
+    }
+    differs = !areAlike(...views)
+  }
+  await onBoth(sides, side => side.remove())
+  return { last, tookValid: real.tookValid, isNoOp: real.isNoOp, requests: real.requests, ...(differs && { views }) }
+}
+
+interface Result {
+  readonly status: number
+  readonly message: string
+  readonly view: object
+}
+
+/** Different status codes are one difference. Equal errors are compared no further, except for the conflicts of an apply. */
+function comparable([real, own]: Pair<Result>): Pair<object> {
+  const brief = ({ status, message }: Result) => ({ answer: `${status} ${message}`.trim() })
+  return real.status === own.status ? [real.view, own.view] : [brief(real), brief(own)]
+}
+
+/** A trial on one server. */
+class Side {
+  readonly requests: Request[] = []
+  tookValid = false
+  readonly #server: Server
+  readonly #trial: Trial
+  readonly #number: number
+  readonly #sample: any
+  readonly #path: string
+  #stored: any
+  #lastChange: Pair<unknown> | undefined
+
+  constructor(server: Server, trial: Trial, number: number) {
+    this.#server = server
+    this.#trial = trial
+    this.#number = number
+    this.#sample = named(trial.subject, trial.sample, number)
+    this.#path = `${trial.subject.collection}/${this.#sample.metadata.name}`
+  }
+
+  get isCreated(): boolean {
+    return this.#stored !== undefined
+  }
+
+  get managers(): string {
+    return String(this.#stored?.metadata.managedFields?.map((one: any) => [one.manager, one.operation, one.subresource]))
+  }
+
+  get isNoOp(): boolean {
+    const [before, after] = this.#lastChange?.map(object => withValue(object, ['metadata', 'managedFields'], undefined)) ?? []
+    return before !== undefined && areAlike(before, after)
+  }
+
+  async create(): Promise<Result> {
+    const { subject, field, creation } = this.#trial
+    const { parent = subject, collection } = subject
+    const home = homeOf(subject, field.path)
+    // The object keeps its name, so that the steps find it.
+    const isBare = creation.value === 'bare' || parent !== subject || ['metadata', 'metadata.name'].includes(field.path.join('.'))
+    let body = isBare
+      ? named(parent, sampleOf(parent.schema), this.#number)
+      : withValue(this.#sample, field.path, this.#value(creation.value as ValueName))
+    if (home === 'ephemeralcontainers') body = withValue(body, field.path.slice(0, 2), undefined)
+    const headers = { 'content-type': 'application/apply-patch+yaml' }
+    const answer = await this.#send(
+      creation.isApplied
+        ? { method: 'PATCH', path: `${this.#path}?fieldManager=one`, body, headers }
+        : { method: 'POST', path: `${collection}?fieldManager=one`, body }
+    )
+    if (answer.status >= 300) return failure(answer)
+    this.tookValid = home === '' && creation.value === 'valid'
+    this.#stored = isReconciled(subject) && !answer.body.metadata.deletionTimestamp ? await this.#until(isJudged) : answer.body
+    return await this.#success(answer, { object: answer.body })
+  }
+
+  async take({ value, method, subresource, manager, force }: Step): Promise<Result> {
+    const { subject, field } = this.#trial
+    const path = subresource === '' ? this.#path : `${this.#path}/${subresource}`
+    const current = subject.parent === undefined && !isReconciled(subject) ? this.#stored : await this.#get(path)
+    const request = requestFor(method, {
+      schema: subject.schema,
+      path: field.path,
+      value: this.#value(value),
+      sample: this.#sample,
+      current
+    })
+    // A real write would race with the controller that it wakes.
+    const isDry = isReconciled(subject)
+    const query = `fieldManager=${manager}${force && method.startsWith('apply') ? '&force=true' : ''}${isDry ? '&dryRun=All' : ''}`
+    const answer = await this.#send({ ...request, path: `${path}?${query}` })
+    if (answer.status >= 300) return failure(answer)
+    this.tookValid ||= value === 'valid' && subresource === homeOf(subject, field.path)
+    const object = subject.parent === undefined ? answer.body : await this.#get(this.#path)
+    this.#lastChange = [this.#stored, object]
+    if (!isDry) this.#stored = object
+    return await this.#success(answer, { object, ...(subject.parent && { scale: answer.body }) })
+  }
+
+  async remove(): Promise<void> {
+    if (this.isCreated) await this.#server.send({ method: 'DELETE', path: `${this.#path}?propagationPolicy=Background` })
+  }
+
+  #value(name: ValueName): unknown {
+    const { path, schema } = this.#trial.field
+    // The server chooses the values of these fields.
+    const isServers = path.length === 2 && ['metadata.uid', 'metadata.resourceVersion'].includes(path.join('.'))
+    if (isServers && name === 'other') return '1'
+    return valueCalled(name, schema, isServers ? (valueAt(this.#stored, path) ?? '') : valueAt(this.#sample, path))
+  }
+
+  async #success({ status }: Answer, view: object): Promise<Result> {
+    return { status, message: '', view: this.#trial.countsRevisions ? await this.revisions() : view }
+  }
+
+  /** Every rollout raises the highest number among the workload's revisions. */
+  async revisions(): Promise<object> {
+    const workload = await this.#until(object => object.status.observedGeneration === object.metadata.generation)
+    const { metadata, kind } = workload
+    const plural = kind === 'Deployment' ? 'replicasets' : 'controllerrevisions'
+    const { items } = await this.#get(`/apis/apps/v1/namespaces/${metadata.namespace}/${plural}`)
+    const revisions = items
+      .filter((item: any) => item.metadata.ownerReferences?.[0].uid === metadata.uid)
+      .map((item: any) => item.revision ?? Number(item.metadata.annotations['deployment.kubernetes.io/revision']))
+    // Updates are unconditional, since the controller goes on writing.
+    this.#stored = withValue(workload, ['metadata', 'resourceVersion'], undefined)
+    return { revisions: revisions.length, rollouts: Math.max(...revisions) }
+  }
+
+  async #until(holds: (object: any) => boolean): Promise<any> {
+    for (const deadline = Date.now() + waitMsMax; ; await sleep(pollMs)) {
+      const object = await this.#get(this.#path)
+      if (holds(object)) return object
+      if (Date.now() > deadline) throw new Error(`no controller responded to ${JSON.stringify(object)}`)
+    }
+  }
+
+  async #get(path: string): Promise<any> {
+    return (await this.#server.send({ method: 'GET', path })).body
+  }
+
+  #send(request: Request): Promise<Answer> {
+    this.requests.push(request)
+    return this.#server.send(request)
+  }
+}
+
+const isJudged = ({ kind, status: { conditions } }: any): boolean =>
+  conditions?.some((one: any) => kind !== 'CustomResourceDefinition' || (one.type === 'Established' && one.reason !== 'Installing'))
+
+function failure({ status, body }: Answer): Result {
+  const conflicts = status === 409 ? body.details?.causes?.map(({ field, message }: any) => `${field}: ${message}`) : undefined
+  return { status, message: body?.message ?? '', view: conflicts === undefined ? {} : { conflicts: conflicts.sort().join(', ') } }
+}

@@ -1,0 +1,89 @@
+// Update cases: writes whose result is easy to get wrong, with upstream's result. `npm run compare -- --only updates` checks them there.
+
+import { valueAt } from '../../../compare/fields/field.js'
+import { collectionOf, kindCalled } from '../../../compare/stage.js'
+import { configMap, deployment, pod, service } from '../samples.js'
+
+/** A method or a patch type, a body, and what follows the object's name in the path. */
+type Write = readonly [how: string, body: unknown, suffix?: string]
+/** `expected` has the status of the last write, and values of its response by their paths. */
+type Case = readonly [title: string, plural: string, writes: readonly Write[], expected: Record<string, unknown>]
+
+const post = (body: unknown): Write => ['POST', body]
+const merge = (body: unknown, suffix = ''): Write => ['merge-patch+json', body, suffix]
+const strategic = (body: unknown, suffix = ''): Write => ['strategic-merge-patch+json', body, suffix]
+const apply = (manager: string, body: object, suffix = ''): Write => ['apply-patch+yaml', body, `${suffix}?fieldManager=${manager}`]
+
+const web = post(deployment('x'))
+const container = (more: object) => ({ containers: [{ name: 'c', image: 'nginx', ...more }] })
+const inTemplate = (spec: object) => strategic({ spec: { template: { spec } } })
+const memory = (amount: string) => container({ resources: { limits: { memory: amount } } })
+const withEnv = {
+  apiVersion: 'v1',
+  kind: 'PodTemplate',
+  metadata: { name: 'x' },
+  template: { spec: container({ env: [{ name: 'A', value: '' }] }) }
+}
+const named = (more: object = {}) => ({ metadata: { name: 'x' }, ...more })
+const balancer = post(service('x', { type: 'LoadBalancer', ports: [{ port: 80, nodePort: 30_020 }] }))
+const autoscaler = (spec: object) =>
+  named({ spec: { maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'A', name: 'a' }, ...spec } })
+const event = named({ eventTime: '2001-01-01T00:00:00.000000Z', regarding: { namespace: 'a' }, type: 'Normal', action: 'a', reason: 'a' })
+const entry = { manager: 'old', operation: 'Apply', apiVersion: 'v1', fieldsType: 'FieldsV1', fieldsV1: { 'f:immutable': {} } }
+const generation = (value: number) => ({ 'metadata.generation': value })
+const owned = 'metadata.managedFields.0.fieldsV1'
+
+// biome-ignore format: a row for each case
+export const updateCases: readonly Case[] = [
+  ['an empty struct is a change', 'deployments', [web, inTemplate({ affinity: {} })], generation(2)],
+  ['an empty map or list is none', 'deployments', [web, inTemplate({ nodeSelector: {}, volumes: [] })], generation(1)],
+  ['a struct that is no pointer is always there', 'deployments', [web, inTemplate(container({ resources: null }))], generation(1)],
+  ['another spelling of a quantity is no change', 'deployments', [web, inTemplate(memory('1Ki')), inTemplate(memory('1024'))], generation(2)],
+  ['an empty selector is a change', 'poddisruptionbudgets', [post(named()), merge({ spec: { selector: {} } })], generation(2)],
+  ['a pod cannot gain an empty struct', 'pods', [post(pod('x')), merge({ spec: { affinity: {} } })], { status: 422 }],
+  ['a pod can respell a quantity', 'pods', [post(pod('x', memory('1Ki'))), strategic({ spec: memory('1024') })], generation(1)],
+  ['an empty text conflicts', 'podtemplates', [apply('a', withEnv), apply('b', withEnv)], { status: 409 }],
+  ['an empty map conflicts', 'configmaps', ['a', 'b'].map(by => apply(by, configMap('x', { data: {} }))), { status: 409 }],
+  ['an apply to resize owns what it sends', 'pods', [post(pod('x')), apply('a', { ...pod('x'), status: { reason: 'a' } }, '/resize')], { [`${owned}.f:status`]: { 'f:reason': {} } }],
+  ['a dropped field has an owner', 'pods', [post(pod('x', { hostnameOverride: 'a' }))], { 'spec.hostnameOverride': undefined, [`${owned}.f:spec.f:hostnameOverride`]: {} }],
+  ['a new object keeps the managers it names', 'configmaps', [post({ metadata: { name: 'x', managedFields: [entry] } })], { 'metadata.managedFields': [entry] }],
+  ['a stale uid creates nothing', 'endpoints', [['PUT', { metadata: { name: 'x', uid: 'gone' } }]], { status: 409 }],
+  ['half a surrogate pair is replaced', 'configmaps', [post(named({ data: { a: '\ud800 \\ud800 😀 \udc00' } }))], { status: 201, 'data.a': '\ufffd \\ud800 😀 \ufffd' }],
+  ['a merge patch drops nulls in list items', 'podtemplates', [post(withEnv), merge({ template: { spec: container({ resources: { limits: { cpu: null } } }) } })], { 'template.spec.containers.0.resources': {} }],
+  ['an empty list comes back as null', 'roles', [post(named({ rules: [] }))], { rules: null }],
+  ['ephemeralcontainers ignores labels', 'pods', [post(pod('x')), merge({ metadata: { labels: { a: 'a' } } }, '/ephemeralcontainers')], { status: 200, 'metadata.labels': undefined }],
+  ['a status keeps observedGeneration', 'pods', [post(pod('x')), ...[1, null].map(value => merge({ status: { observedGeneration: value } }, '/status'))], { 'status.observedGeneration': 1 }],
+  ['a status needs qualified finalizers', 'pods', [post(pod('x')), merge({ metadata: { finalizers: ['a'] } }, '/status')], { status: 422 }],
+  ['a collision count stays', 'deployments', [web, ...[0, null].map(value => merge({ status: { collisionCount: value } }, '/status'))], { status: 422 }],
+  ['a scale has valid metadata', 'deployments', [web, merge({ metadata: { labels: { '-': '' } } }, '/scale')], { status: 422 }],
+  ['a node port follows the name of its port', 'services', [balancer, merge({ spec: { ports: [{ port: 81 }] } })], { 'spec.ports.0.nodePort': 30_020 }],
+  ['a node port outlives its allocation', 'services', [balancer, merge({ spec: { allocateLoadBalancerNodePorts: false } })], { 'spec.ports.0.nodePort': 30_020 }],
+  ['podCIDR follows podCIDRs', 'nodes', [post(named({ spec: { podCIDRs: ['192.0.2.0/24'] } }))], { 'spec.podCIDR': '192.0.2.0/24' }],
+  ['an empty list of policies gets no default', 'autoscaling/v2/horizontalpodautoscalers', [post(autoscaler({ behavior: { scaleUp: { policies: [] } } }))], { status: 422 }],
+  ['the default target has an owner', 'autoscaling/v1/horizontalpodautoscalers', [post(autoscaler({}))], { [`${owned}.f:spec.f:targetCPUUtilizationPercentage`]: {} }],
+  ['the note of an event is immutable', 'events.k8s.io/v1/events', [post({ ...event, reportingController: 'a', reportingInstance: 'a' }), merge({ note: 'b' })], { status: 422 }]
+]
+
+interface Response {
+  readonly status: number
+  readonly body: any
+}
+
+type Send = (method: string, path: string, body?: unknown, contentType?: string) => Promise<Response>
+
+/** Returns what the last response has in place of each expected value. */
+export async function resultOf([, plural, writes, expected]: Case, namespace: string, send: Send): Promise<Record<string, unknown>> {
+  const collection = plural.includes('/')
+    ? `/apis/${plural.replace(/\w+$/, `namespaces/${namespace}/$&`)}`
+    : collectionOf(kindCalled(plural), namespace)
+  let last: Response = { status: 0, body: {} }
+  for (const [how, body, suffix = ''] of writes) {
+    if (last.status >= 300) throw new Error(`an earlier write failed: ${last.body.message}`)
+    const path = how === 'POST' ? collection : `${collection}/x${suffix}`
+    last = await (how.includes('+') ? send('PATCH', path, body, `application/${how}`) : send(how, path, body, 'application/json'))
+  }
+  await send('DELETE', `${collection}/x`)
+  return Object.fromEntries(
+    Object.keys(expected).map(path => [path, path === 'status' ? last.status : valueAt(last.body, path.split('.'))])
+  )
+}

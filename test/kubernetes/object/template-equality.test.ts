@@ -1,0 +1,40 @@
+// Controllers compare pod templates without a schema. This checks their table against every field of the schema.
+
+import t from 'tap'
+import { createValidators, semanticEqual, templatesEqual, withSpellingOf, withZeros } from '../../../lib/kubernetes/object/index.js'
+import { fieldsOf, valueAt, withValue } from '../../compare/fields/field.js'
+import { sampleOf, valueCalled } from '../../compare/fields/samples.js'
+import { models } from '../kinds/drawn.js'
+import { kindOf } from '../kinds/kind-of.js'
+
+const schemas = { get: (name: string) => models[name] }
+const ref = 'io.k8s.api.core.v1.PodTemplateSpec'
+const decode = createValidators(schemas).get(ref)
+const kind = kindOf('v1', 'PodTemplate')
+
+function isValid(template: object): boolean {
+  const object = structuredClone({ metadata: { name: 'x' }, template })
+  kind.defaults(object)
+  return kind.validate(object).length === 0
+}
+
+t.test('two valid templates are equal if and only if they are equal by the schema', async t => {
+  const wrong: string[] = []
+  const counts = { true: 0, false: 0 }
+  for (const { path, schema } of fieldsOf({ ref })) {
+    if (path.includes('fileKeyRef')) continue // Its gate is never open, so nothing validates it.
+    const sample = sampleOf({ ref }, path)
+    for (const names of ['absent empty', 'valid other']) {
+      const decoded = names.split(' ').map(name => decode(withValue(sample, path, valueCalled(name, schema, valueAt(sample, path)))))
+      if (!decoded.every(({ object, failure }) => failure === undefined && isValid(object))) continue
+      const [a, b] = decoded.map(({ object }) => object)
+      const [stored, other] = [a, b].map(one => withZeros(schemas, ref, one))
+      const expected = semanticEqual(withSpellingOf(schemas, ref, stored, other), other)
+      counts[`${expected}`]++
+      const isRight = templatesEqual(a, b, 'semantic') === expected && templatesEqual(a, b, 'serialized') === semanticEqual(stored, other)
+      if (!isRight || !templatesEqual(a, stored, 'serialized')) wrong.push(`${path.join('.')}: ${names}`)
+    }
+  }
+  t.strictSame(wrong, [])
+  t.ok(counts.true > 200 && counts.false > 500, JSON.stringify(counts))
+})
