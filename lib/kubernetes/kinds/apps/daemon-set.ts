@@ -22,7 +22,7 @@ import {
 import { defaultPodTemplate } from '../core/pod-defaults.js'
 import type { PodTemplateSpec } from '../core/pod-spec.js'
 import { workloadWarnings } from '../core/pod-warnings.js'
-import { defineKind, keepStatus, specChanged, statusSubresource } from '../definition.js'
+import { defineKind, keepAllButStatus, keepStatus, specChanged, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { amountOf, checkAtMostWhole, checkCountOrPercent, checkNotDecremented, immutable } from '../validation.js'
@@ -77,6 +77,10 @@ export const daemonSetKind: Kind<DaemonSet> = defineKind<DaemonSet>({
   prepareForUpdate: (set, old) => {
     keepStatus(set, old)
     setTemplateGeneration(set, templateGeneration(old) + (templatesEqual(set.spec.template, old.spec.template, 'semantic') ? 0 : 1))
+  },
+  prepareForStatusUpdate: (set, old) => {
+    keepAllButStatus(set, old)
+    setTemplateGeneration(set, templateGeneration(old)) // Upstream keeps it in the spec.
   },
   generationChanged: specChanged,
   validate: validateDaemonSet,

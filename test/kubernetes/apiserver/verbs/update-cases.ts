@@ -55,6 +55,8 @@ export const updateCases: readonly Case[] = [
   ['a status keeps observedGeneration', 'pods', [post(pod('x')), ...[1, null].map(value => merge({ status: { observedGeneration: value } }, '/status'))], { 'status.observedGeneration': 1 }],
   ['a status needs qualified finalizers', 'pods', [post(pod('x')), merge({ metadata: { finalizers: ['a'] } }, '/status')], { status: 422 }],
   ['a collision count stays', 'deployments', [web, ...[0, null].map(value => merge({ status: { collisionCount: value } }, '/status'))], { status: 422 }],
+  ['a status keeps the template generation', 'daemonsets', [post({ ...deployment('x'), kind: 'DaemonSet' }), merge({ metadata: { annotations: null } }, '/status')], { 'metadata.annotations': { 'deprecated.daemonset.template.generation': '1' } }],
+  ['an overhead is not rounded', 'runtimeclasses', [post(named({ handler: 'a', overhead: { podFixed: { cpu: '100u' } } }))], { 'overhead.podFixed.cpu': '100u' }],
   ['a scale has valid metadata', 'deployments', [web, merge({ metadata: { labels: { '-': '' } } }, '/scale')], { status: 422 }],
   ['a node port follows the name of its port', 'services', [balancer, merge({ spec: { ports: [{ port: 81 }] } })], { 'spec.ports.0.nodePort': 30_020 }],
   ['a node port outlives its allocation', 'services', [balancer, merge({ spec: { allocateLoadBalancerNodePorts: false } })], { 'spec.ports.0.nodePort': 30_020 }],
