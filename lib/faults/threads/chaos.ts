@@ -127,9 +127,12 @@ export class Chaos {
 
   async #begin(fault: object, label: Label | undefined): Promise<string> {
     const id = `fault-${++this.#count}`
-    const done = await this.#do({ ...fault, id })
-    if (this.#injector.inForce.some(one => one.id === id)) this.#labels.set(id, label)
-    return done
+    this.#labels.set(id, label) // A short fault may end before its injection returns.
+    try {
+      return await this.#do({ ...fault, id })
+    } finally {
+      if (!this.#injector.inForce.some(one => one.id === id)) this.#labels.delete(id)
+    }
   }
 
   async #do(fault: object): Promise<string> {
