@@ -1,9 +1,9 @@
 // idle: what a cluster costs that does nothing: memory, and the share of a core.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { withCluster } from './cluster-process.js'
+import { type ClusterProcess, commandOf, withCluster } from './cluster-process.js'
 import { residentBytes } from './processor.js'
-import type { Scenario } from './scenario.js'
+import type { Figure, Scenario } from './scenario.js'
 
 const settleMs = 5_000
 const settledMs = 60_000 // Until V8 has compiled what an idle cluster runs, and has given back what the start took.
@@ -11,28 +11,45 @@ const measureMs = 20_000
 
 export const idle: Scenario = {
   name: 'idle',
-  what: `3 stores, 3 nodes, no work: over ${measureMs / 1000} s, ${settleMs / 1000} s and ${settledMs / 1000} s after it was ready`,
+  what: `3 stores, 3 nodes, no work: over ${measureMs / 1000} s, ${settleMs / 1000} s and ${settledMs / 1000} s after it was ready; peer: the checkout of --against`,
   marks: [
     { figure: 'memory', at: 'most', value: 200 },
     { figure: 'processor', at: 'most', value: 3 }
   ],
-  run: () =>
-    withCluster(['--ephemeral'], async cluster => {
-      const readyMs = performance.now()
-      const shareAfter = async (afterMs: number): Promise<number> => {
-        await sleep(readyMs + afterMs - performance.now())
-        const [cpuMs, startMs] = [cluster.cpuMs(), performance.now()]
-        await sleep(measureMs)
-        return (100 * (cluster.cpuMs() - cpuMs)) / (performance.now() - startMs)
-      }
-      const first = await shareAfter(settleMs)
-      const firstBytes = residentBytes(cluster.pid)
-      const settled = await shareAfter(settledMs)
-      return [
-        { name: 'memory, at first', unit: 'MB resident', value: firstBytes / 1e6 },
-        { name: 'memory', unit: 'MB resident', value: residentBytes(cluster.pid) / 1e6 },
-        { name: 'processor, at first', unit: '% of a core', value: first },
-        { name: 'processor', unit: '% of a core', value: settled }
-      ]
-    })
+  // The clusters idle at the same time, since neither keeps the other from anything.
+  async run({ against }) {
+    const [ours, shared, theirs] = await Promise.all([
+      measure([]),
+      measure(['--node-threads', 'one']),
+      against === undefined ? undefined : measure([], commandOf(against))
+    ])
+    return [
+      ...ours.map(
+        (figure, index): Figure => (theirs?.[index] === undefined ? figure : { ...figure, peer: theirs[index].value, isCost: true })
+      ),
+      ...shared.map(figure => ({ ...figure, name: `--node-threads one: ${figure.name}` }))
+    ]
+  }
+}
+
+const measure = (options: readonly string[], command?: string): Promise<Figure[]> =>
+  withCluster(['--ephemeral', ...options], figuresOf, command)
+
+async function figuresOf(cluster: ClusterProcess): Promise<Figure[]> {
+  const readyMs = performance.now()
+  const shareAfter = async (afterMs: number): Promise<number> => {
+    await sleep(readyMs + afterMs - performance.now())
+    const [cpuMs, startMs] = [cluster.cpuMs(), performance.now()]
+    await sleep(measureMs)
+    return (100 * (cluster.cpuMs() - cpuMs)) / (performance.now() - startMs)
+  }
+  const first = await shareAfter(settleMs)
+  const firstBytes = residentBytes(cluster.pid)
+  const settled = await shareAfter(settledMs)
+  return [
+    { name: 'memory, at first', unit: 'MB resident', value: firstBytes / 1e6 },
+    { name: 'memory', unit: 'MB resident', value: residentBytes(cluster.pid) / 1e6 },
+    { name: 'processor, at first', unit: '% of a core', value: first },
+    { name: 'processor', unit: '% of a core', value: settled }
+  ]
 }
