@@ -21,7 +21,7 @@ t.test('null, empty and absent differ; conditions are told apart by their types'
 t.test('only what stands in the list is known', async t => {
   const unknown = (real: object, own: object) => new Report().unknown('story: step', [real, own]).length
   t.strictSame(
-    [unknown({ rules: null }, { rules: [] }), unknown({ rules: null }, {}), unknown({ answer: '201' }, { answer: '422' })],
+    [unknown({ order: 'a, b' }, { order: 'b, a' }), unknown({ rules: null }, { rules: [] }), unknown({ answer: '201' }, { answer: '422' })],
     [0, 1, 1]
   )
 })

@@ -116,6 +116,11 @@ export const known: readonly Known[] = [
     why: 'upstream 1.34 validates distinctAttribute although its gate is closed; kabuki drops it first'
   },
   {
+    at: /^drawn/,
+    is: /^faults\[[\w.]*spec\.resources\.claims\[\d.* \| absent$/,
+    why: "both forbid claims in a pod's own resources; upstream also reports what is wrong inside them"
+  },
+  {
     is: /^order: /,
     why: "upstream tells some faults twice, and those of labels in the order of Go's maps, which changes with each request"
   },
