@@ -1,7 +1,8 @@
 // Apart: what the bundle of a thread or a program does without until it is asked for. Then it comes from a file beside, which is there once for all.
 //
 // Those are the host's ports that its actors do not name, for an actor that comes into the thread later; the API server's rules and the stand-ins'
-// images where only a flag needs them; and what injects faults, shows them as objects, runs the page's experiments and changes nodes.
+// images where only a flag needs them; and what injects faults, measures the first write after them, shows them as objects, runs the page's
+// experiments and changes nodes.
 
 import { readFileSync } from 'node:fs'
 import type { Plugin } from 'esbuild'
@@ -15,6 +16,7 @@ export const filesApart = {
   faults: 'lib/cluster/faults/driver.js',
   objects: 'lib/cluster/objects/objects.js',
   experiments: 'lib/cluster/control/experiments.js',
+  'first-write': 'lib/cluster/control/first-write.js',
   nodes: 'lib/cluster/control/nodes.js'
 } as const
 
@@ -26,6 +28,7 @@ const importsApart: readonly (readonly [RegExp, keyof typeof filesApart])[] = [
   [/\/faults\/driver\.js$/, 'faults'],
   [/\/objects\/objects\.js$/, 'objects'],
   [/^\.\/experiments\.js$/, 'experiments'],
+  [/^\.\/first-write\.js$/, 'first-write'],
   [/^\.\/nodes\.js$/, 'nodes']
 ]
 
