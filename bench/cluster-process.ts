@@ -16,7 +16,7 @@ const warmUpMs = 3_000
 const portFirst = 21_000
 const portSpan = 8_000
 const stopTimeoutMs = 10_000
-const controlTimeoutMs = 60_000
+const controlTimeoutMs = 600_000 // On a busy machine, an advance of the clock can take minutes.
 
 export class ClusterProcess {
   readonly kubeconfig: string
