@@ -84,7 +84,7 @@ function checkContainer(faults: Faults, path: string, container: Container, old:
   }
   const isKept = (kind: 'requests' | 'limits'): boolean => semanticEqual(others(container.resources?.[kind]), others(old.resources?.[kind]))
   // Upstream 1.34 cannot resize a pod whose containers have claims.
-  const hasClaims = (old.resources?.claims ?? container.resources?.claims) !== undefined
+  const hasClaims = old.resources?.claims !== undefined
   if (hasClaims || !semanticEqual(container.resizePolicy, old.resizePolicy) || !isKept('requests') || !isKept('limits')) {
     faults.forbidden('spec', `only cpu and memory resources ${list === 'containers' ? '' : 'for sidecar containers '}are mutable`)
   }
