@@ -10,9 +10,9 @@ export const knownOfFields: readonly Known[] = [
     why: 'inside an atomic value, upstream takes an empty list for a change of a missing one, and an unset quantity for a change of "0", and moves its ownership; kabuki compares what is stored'
   },
   {
-    at: /WebhookConfiguration\.webhooks.*: (absent|null|empty) by /,
+    at: /(WebhookConfiguration\.webhooks.*|NetworkPolicy\.spec.*(?<!Selector)): (absent|null|empty) by /,
     is: /^object\.metadata\.generation: /,
-    why: 'upstream raises the generation of a webhook configuration whenever it is sent an empty list, although it stores the same object'
+    why: 'upstream raises the generation of a webhook configuration or NetworkPolicy whenever it is sent an empty list, although it stores the same object'
   },
   {
     at: /(claims|limits|requests|managedFields|finalizers|ownerReferences|StorageClass\.parameters)(: empty|\.(0|a|memory): (absent|null)) by /,
@@ -42,12 +42,22 @@ export const knownOfFields: readonly Known[] = [
     why: 'if an item of a list lacks its key, upstream drops all of managedFields and fails every later apply; kabuki tracks the other fields'
   },
   {
-    at: /\.0\.\w+: null by strategic-merge-patch/,
+    at: /\.0\.\w+: \w+ by strategic-merge-patch/,
     is: /^object\.[\w.]+\.\d\.\w+: (""|"[ab]") \| (""|"[ab]")$/,
     why: 'upstream moves items that have the same empty key next to each other; kabuki keeps their order'
   },
+  {
+    at: / Job\.status\.conditions\.0\.type: /,
+    is: /^answer: "200" \| "422 .*cannot disable the SuccessCriteriaMet/,
+    why: 'a strategic patch puts an item whose key is null in another place upstream, so the next step changes another condition'
+  },
 
   // Upstream's accidents.
+  {
+    at: /Widget\.metadata\.\w+Timestamp: empty by /,
+    is: /^answer: "20\d" \| "500 .*parsing time/,
+    why: 'an apply with an empty time fails for every kind here; upstream overlooks it in the metadata of a custom object'
+  },
   {
     at: /\.metadata\.managedFields\.0/,
     is: / \| "400 metadata\.managedFields must be nil"$/,
