@@ -13,7 +13,7 @@ export const idle: Scenario = {
   name: 'idle',
   what: `3 stores, 3 nodes, no work: over ${measureMs / 1000} s, ${settleMs / 1000} s and ${settledMs / 1000} s after it was ready; peer: the checkout of --against`,
   marks: [
-    { figure: 'memory', at: 'most', value: 200 },
+    { figure: '--node-threads one: memory', at: 'most', value: 200 },
     { figure: 'processor', at: 'most', value: 3 }
   ],
   // The clusters idle at the same time, since neither keeps the other from anything.
