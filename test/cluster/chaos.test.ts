@@ -26,7 +26,12 @@ function clusterOf(nodes: number) {
   })
   const runtime: any = { where, faults: noFaults, deliver() {}, killThread() {}, setFaults: faults => Object.assign(runtime, { faults }) }
   const chaos = new Chaos({ runtime, machines, components, supervisorOf: machine => `root/${machine}`, released: () => seen.onRelease() })
-  const timeIsUp = (): Promise<void> => new Promise(resolve => Object.assign(seen, { onRelease: resolve }))
+  // The timer of a fault does not keep the process alive, so this one does.
+  const timeIsUp = (): Promise<void> =>
+    new Promise((resolve, reject) => {
+      const bound = setTimeout(() => reject(new Error('no fault ended')), 30_000)
+      seen.onRelease = () => resolve(clearTimeout(bound))
+    })
   return { chaos, runtime, machines, seen, timeIsUp }
 }
 
