@@ -23,7 +23,7 @@ import {
   type ServerTimer,
   type ServiceRanges
 } from '../lib/kubernetes/apiserver/index.js'
-import { defaultGates, type GateName } from '../lib/kubernetes/gates/index.js'
+import { type GateChoice, gatesOf } from '../lib/kubernetes/gates/index.js'
 import { kindsWith } from '../lib/kubernetes/kinds/index.js'
 import { type Actor, ask, type Flow, machineOf, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
@@ -57,7 +57,7 @@ export interface ApiserverArgs extends Omit<ServerOptions, 'kinds' | 'gates' | '
   /** The handlers that have a RuntimeClass of their name from the start. */
   readonly runtimeClasses?: readonly string[]
   /** The features of Kubernetes that are on. Default: those that upstream has on. */
-  readonly gates?: readonly GateName[]
+  readonly gates?: GateChoice
   /** The rules that are in force when this life begins. Its supervisor adds them. */
   readonly faults?: ApiFaults
 }
@@ -83,7 +83,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
     const { supervisor, ranges = rangesDefault, signingKeyPem = args.listen?.tls?.keyPem } = args
     const findStores = supervisor === undefined ? undefined : () => storesPlaced(supervisor as Ref<SupervisorProtocol>)
     const clientCaPem = args.listen?.tls?.clientCaPem
-    const gates = args.gates === undefined ? defaultGates : new Set(args.gates)
+    const gates = gatesOf(args.gates)
     const server = new ApiServer(ctx, { ...args, kinds: kindsWith(gates), gates, findStores, ranges, signingKeyPem, clientCaPem })
     server.start()
     if (args.faults !== undefined) server.setFaults(args.faults)

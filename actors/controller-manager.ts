@@ -17,6 +17,7 @@ import {
   controllersOf,
   LazyStart
 } from '../lib/kubernetes/controllers/index.js'
+import { gatesOf } from '../lib/kubernetes/gates/index.js'
 import { isOfOtherMember } from '../lib/kubernetes/names/index.js'
 import type { Actor, Context } from '../lib/runtime/actor/index.js'
 import { controller } from './controller.js'
@@ -65,7 +66,8 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
   init(ctx, args) {
     const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-controller-manager' })
     const selection = controllersOf(args.controllers ?? ['*'])
-    const selected = selection.ok ? selection.selected : []
+    const gates = gatesOf(args.options?.gates)
+    const selected = selection.ok ? selection.selected.filter(({ gate }) => gate === undefined || gates.has(gate)) : []
     const hasOwnNetwork = args.options?.isShared === true && args.options.fabric !== undefined
     const unelected = selected.filter(({ isOfProcess }) => hasOwnNetwork && isOfProcess === true)
     const elected = selected.filter(definition => !unelected.includes(definition))

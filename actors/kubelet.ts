@@ -22,7 +22,7 @@ import {
   Recorder,
   resources
 } from '../lib/kubernetes/client/index.js'
-import type { GateName } from '../lib/kubernetes/gates/index.js'
+import { type GateChoice, gatesOf } from '../lib/kubernetes/gates/index.js'
 import type { Pod } from '../lib/kubernetes/kinds/index.js'
 import {
   Access,
@@ -85,7 +85,7 @@ export interface KubeletArgs extends NodeArgs, StaticPodsOptions, Partial<NodePa
   readonly images?: readonly ModuleImage[]
   readonly unknownImages?: 'refuse' | 'simulate' // Default: refuse.
   /** The features of Kubernetes that are on. Default: those that upstream has on. */
-  readonly gates?: readonly GateName[]
+  readonly gates?: GateChoice
   /** Where drivers of devices find it, by a socket in its `plugins_registry`. Default: they do not. */
   readonly root?: string
   /** Its own HTTPS server; absent: it has none. */
@@ -286,6 +286,7 @@ function show(ctx: KubeletContext, state: KubeletState): void {
 
 /** What all pods of the node share. */
 function surroundingsOf(ctx: KubeletContext, client: ApiClient, args: KubeletArgs) {
+  const gates = gatesOf(args.gates)
   return {
     ctx: ctx as ClientContext,
     client,
@@ -297,7 +298,8 @@ function surroundingsOf(ctx: KubeletContext, client: ApiClient, args: KubeletArg
     services: new Services(ctx as ClientContext, client),
     faults: new PodFaults(args.faults),
     podDelayMs: args.podDelayMs ?? 0,
-    crashPace: args.gates?.includes('ReduceDefaultCrashLoopBackOffDecay') === true ? quickPace : usualPace
+    gates,
+    crashPace: gates.has('ReduceDefaultCrashLoopBackOffDecay') ? quickPace : usualPace
   }
 }
 

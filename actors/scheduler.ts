@@ -6,6 +6,7 @@
 
 import { socketsPort } from '../lib/io/sockets/index.js'
 import { ApiClient, type ApiRef, Elector, identityOf, isNotFound, Recorder, resources } from '../lib/kubernetes/client/index.js'
+import type { GateChoice } from '../lib/kubernetes/gates/index.js'
 import type { Pod } from '../lib/kubernetes/kinds/index.js'
 import { type Condition, setCondition } from '../lib/kubernetes/object/index.js'
 import {
@@ -36,6 +37,7 @@ import { assert } from '../lib/runtime/std/index.js'
 
 export interface SchedulerArgs {
   readonly apiservers: readonly ApiRef[]
+  readonly gates?: GateChoice
   /** A KubeSchedulerConfiguration as plain data, without faults; default: one profile, all plugins. */
   readonly configuration?: unknown
   /** The user's own. Behind the first is `scheduler-plugin-0` of this machine, and so on. */

@@ -2,7 +2,14 @@
 
 import { InvalidArgumentError, Option } from 'commander'
 import { dataDirDefault } from '../lib/cluster/index.js'
-import { type Switches, switchesOf } from '../lib/kubernetes/gates/index.js'
+import {
+  defaultVersion,
+  kubernetesVersions,
+  parseVersion,
+  type Switches,
+  switchesOf,
+  versionVariable
+} from '../lib/kubernetes/gates/index.js'
 import type { ProxyMode } from '../lib/kubernetes/proxy/index.js'
 import { formatDuration, parseDuration } from '../lib/runtime/std/index.js'
 import { isServiceRange, rangeForm } from './settings/service-range.js'
@@ -110,3 +117,15 @@ export const switches =
       throw new InvalidArgumentError(`names with true or false, and commas between: ${example}=true`)
     }
   }
+
+export const kubernetesVersion = (): Option =>
+  new Option(
+    '--kubernetes-version <version>',
+    `${kubernetesVersions.join(', ')} or latest (default: $${versionVariable}, or ${defaultVersion})`
+  ).argParser(text => {
+    try {
+      return parseVersion(text)
+    } catch {
+      throw new InvalidArgumentError(`${kubernetesVersions.join(', ')} or latest`)
+    }
+  })

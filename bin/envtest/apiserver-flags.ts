@@ -2,7 +2,7 @@
 
 import * as path from 'node:path'
 import type { ClusterOptions } from '../../lib/cluster/index.js'
-import { choiceOf, decideGates, type GateChoice, switchesOf } from '../../lib/kubernetes/gates/index.js'
+import { decideGates, type GateChoice, switchesOf } from '../../lib/kubernetes/gates/index.js'
 import { textOf } from '../settings/file-text.js'
 import { settingFlags } from '../settings/flags.js'
 import { isServiceRange, rangeForm } from '../settings/service-range.js'
@@ -125,10 +125,10 @@ export function gateChoiceOf(flags: Flags, say: (text: string) => void): GateCho
     featureGates: switchesOf(listed(flags, 'feature-gates').join()),
     runtimeConfig: switchesOf(listed(flags, 'runtime-config').join(), 'true')
   }
-  const { refused, idle, open } = decideGates(wanted)
+  const { refused, idle, effective } = decideGates(wanted)
   for (const why of refused) throw new Error(why)
   for (const why of idle) say(why)
-  return choiceOf(open)
+  return effective
 }
 
 function credentialsOf(flags: Flags): NonNullable<ClusterOptions['credentials']> {

@@ -17,5 +17,5 @@ export function buildSchemas(models: Models, kinds: readonly KindNames[]): Recor
 /** Kinds that are only ever created (reviews, bindings) have no lists. */
 export function rootsOf(models: Models, kinds: readonly KindNames[]): string[] {
   const lists = kinds.map(({ schemaName }) => `${schemaName}List`).filter(name => models.byName.has(name))
-  return [...kinds.map(({ schemaName }) => schemaName), ...lists, ...metaModels]
+  return [...kinds.map(({ schemaName }) => schemaName).filter(name => models.byName.has(name)), ...lists, ...metaModels]
 }

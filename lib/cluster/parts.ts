@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { controlSocketPath } from '../io/control/node/index.js'
-import { decideGates } from '../kubernetes/gates/index.js'
+import { decideGates, parseVersion, versionVariable } from '../kubernetes/gates/index.js'
 import { type ClusterPlan, type ClusterShape, defaultShape, type NodeChanges, noNodeChanges, plan } from '../plan/index.js'
 import { readAddedControllers } from './added-controllers.js'
 import { withAddedImages } from './added-images.js'
@@ -40,7 +40,11 @@ export const historyAddress = 'root/history'
 
 /** Throws an Error that says what to do. */
 export function shapeOf(options: ClusterOptions): ClusterShape {
-  const given: ClusterShape = { ...defaultShape, ...definedOf(options) }
+  const given: ClusterShape = {
+    ...defaultShape,
+    ...definedOf(options),
+    kubernetesVersion: parseVersion(options.kubernetesVersion ?? (process.env[versionVariable] || defaultShape.kubernetesVersion))
+  }
   if (given.etcd === undefined && options.dataDir !== undefined && existsSync(sharedKeysFile(options.dataDir)))
     throw new Error(`${options.dataDir} is of a member of a cluster in a real etcd: give its --etcd-servers, or choose another --data-dir`)
   const founded = options.dataDir === undefined || given.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)

@@ -4,7 +4,7 @@
 
 import type { RangePlace } from '../io/sockets/index.js'
 import type { ControllerOptions } from '../kubernetes/controllers/index.js'
-import { decideGates } from '../kubernetes/gates/index.js'
+import { choiceOf } from '../kubernetes/gates/index.js'
 import { clusterDnsIndex, standInLabel } from '../kubernetes/names/index.js'
 import {
   apiserverAddress,
@@ -174,6 +174,7 @@ function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
   const hasPods = hasNodes(shape, ground) || ground.isAdvertised === true || isShared(shape)
   const options: Partial<ControllerOptions> = {
     ...nodeTiming(shape),
+    gates: choiceOf(shape),
     nodeRangeFamilies: hasPods ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network.
     ...(hasFabric && { fabric: refTo('root/fabric') }),
     ...((hasFabric || isShared(shape)) && { balancerPrefixes: balancerPrefixes(ground, shape.serviceCidr) }),
@@ -189,6 +190,7 @@ function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
 
 const schedulerArgs = (shape: ClusterShape, ground: ClusterGround) => ({
   apiservers: apiserversOf(shape, ground),
+  gates: choiceOf(shape),
   ...startIdOf(shape, ground),
   ...(shape.schedulerConfiguration !== undefined && { configuration: shape.schedulerConfiguration }),
   ...(shape.schedulerPlugins.length > 0 && { plugins: shape.schedulerPlugins })
@@ -223,7 +225,7 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
     admissionPlugins: ground.isAdvertised ? [...shape.admissionPlugins, 'StandIns'] : shape.admissionPlugins,
     disabledAdmissionPlugins: shape.disabledAdmissionPlugins,
     settings: { ...settingsOf(shape), ...(ground.isAdvertised && { bootstrapTokens: true }) },
-    gates: decideGates(shape).open,
+    gates: choiceOf(shape),
     allowsAll: shape.allowsAll,
     signingKeyPem: ground.signingKeyPem,
     issuers: ground.issuers
@@ -281,7 +283,7 @@ function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) 
     unknownImages: shape.unknownImages === 'fail' ? ('refuse' as const) : ('simulate' as const),
     supervisor: `root/${machine}`,
     ...(shape.zones.length > 0 && { isOfCloud: true }),
-    gates: decideGates(shape).open,
+    gates: choiceOf(shape),
     ...(shape.podManifests !== undefined && { manifests: shape.podManifests }),
     ...(shape.manifestUrl !== undefined && { manifestUrl: { url: shape.manifestUrl, headers: shape.manifestUrlHeaders } }),
     ...(shape.kubeletRoot !== undefined && { root: `${shape.kubeletRoot}/${machine}` }),

@@ -2,12 +2,13 @@
 
 import type { ModuleImage } from '../containers/images/index.js'
 import type { ApiserverSettings, ListedToken } from '../kubernetes/apiserver/index.js'
-import type { Switches } from '../kubernetes/gates/index.js'
+import { defaultVersion, type KubernetesVersion, type Switches } from '../kubernetes/gates/index.js'
 import type { ProxyMode } from '../kubernetes/proxy/index.js'
 import type { UserPlugin } from '../kubernetes/scheduler/index.js'
 import type { EtcdStorageArgs } from '../store/etcd-storage/index.js'
 
 export interface ClusterShape {
+  readonly kubernetesVersion: KubernetesVersion
   readonly nodes: number
   /** The zones of a simulated cloud; nodes are spread over them in order. Empty: there is no cloud. */
   readonly zones: readonly string[]
@@ -82,6 +83,7 @@ export interface ClusterShape {
 }
 
 export const defaultShape: ClusterShape = {
+  kubernetesVersion: defaultVersion,
   nodes: 3,
   zones: [],
   stores: 3,

@@ -2,7 +2,6 @@
 
 import { type Command, Option } from 'commander'
 import { isInner } from '../../../lib/cluster/namespaces/index.js'
-import { gateNames } from '../../../lib/kubernetes/gates/index.js'
 import {
   count,
   dataDir,
@@ -10,6 +9,7 @@ import {
   filePath,
   httpHeaders,
   httpUrl,
+  kubernetesVersion,
   odd,
   output,
   proxyModes,
@@ -44,6 +44,7 @@ export function addOptions(up: Command): void {
 
 function cluster(up: Command): void {
   up.option('--nodes <n>', 'how many nodes run pods', count(0, 5000), 3)
+    .addOption(kubernetesVersion())
     .option('--zones <names>', 'run the nodes in a cloud with these zones, with commas between', zones)
     .option('--ephemeral', 'keep no data: they are in a temporary directory and go with the cluster')
     .addOption(dataDir())
@@ -144,11 +145,7 @@ function access(up: Command): void {
 function apiserver(up: Command): void {
   up.optionsGroup('What upstream has off by default:')
     .addOption(new Option('--enable-admission-plugins <name>', 'an admission plugin').choices(['OwnerReferencesPermissionEnforcement']))
-    .option(
-      '--feature-gates <gates>',
-      `features, as ImageVolume=true,AllBeta=false; there are ${gateNames.join(', ')}`,
-      switches('ImageVolume')
-    )
+    .option('--feature-gates <gates>', 'features, as ImageVolume=true,AllBeta=false; docs/versions.md lists them', switches('ImageVolume'))
     .option(
       '--runtime-config <versions>',
       'API versions that are off by default, as admissionregistration.k8s.io/v1beta1=true',

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import type { ClusterOptions } from '../../../lib/cluster/index.js'
-import type { Switches } from '../../../lib/kubernetes/gates/index.js'
+import type { KubernetesVersion, Switches } from '../../../lib/kubernetes/gates/index.js'
 import type { ProxyMode } from '../../../lib/kubernetes/proxy/index.js'
 import { nodesMax } from '../../../lib/plan/index.js'
 import { settingFlags } from '../../settings/flags.js'
@@ -44,6 +44,7 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
   readonly unknownImages: 'fail' | 'simulate'
   readonly image?: readonly string[]
   readonly tokenAuthFile?: string
+  readonly kubernetesVersion?: KubernetesVersion
   readonly featureGates?: Switches
   readonly runtimeConfig?: Switches
   readonly podManifestPath?: string
@@ -114,6 +115,7 @@ const shapeOf = (options: UpOptions): ClusterOptions => ({
   ...(options.storeQuotaBytes === undefined ? {} : { storeQuotaBytes: options.storeQuotaBytes }),
   ...(options.threadMemoryBytes === undefined ? {} : { threadMemoryBytes: options.threadMemoryBytes }),
   ...(options.etcdPort === undefined ? {} : { etcdPort: options.etcdPort, etcdInsecure: options.etcdInsecure === true }),
+  ...(options.kubernetesVersion === undefined ? {} : { kubernetesVersion: options.kubernetesVersion }),
   ...(options.featureGates === undefined ? {} : { featureGates: options.featureGates }),
   ...(options.runtimeConfig === undefined ? {} : { runtimeConfig: options.runtimeConfig }),
   runtime: options.runtime,

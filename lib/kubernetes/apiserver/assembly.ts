@@ -46,7 +46,7 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   const schemas = new ServedSchemas(catalogue)
   const { decoders } = schemas
   const cache = new WatchCache(catalogue)
-  const reader: CacheReader = { ctx, catalogue, cache }
+  const reader: CacheReader = { ctx, catalogue, cache, gates }
   const transformer = new EncryptionTransformer(ctx, catalogue, settings.encryption?.sealings)
   const store = new StoreClient(options.stores, ctx, options.findStores, transformer)
   const metrics = new Metrics()
@@ -77,7 +77,7 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   }
   const { admissionPlugins: wanted = [], disabledAdmissionPlugins: unwanted = [] } = options
   const admission = new AdmissionChain(plugins, pluginContext, { wanted, unwanted, gates })
-  const registry: SubresourceRegistry = { ...storage, ...scheme, admission, authorization, joins, schedulerLease, gates, authentication }
+  const registry: SubresourceRegistry = { ...storage, ...scheme, admission, authorization, joins, schedulerLease, authentication }
 
   const virtuals = virtualsOf(isPlain, controlSocket !== undefined)
   const own = { controlSocket, keyedQueue, schemas: schemas.schemas, ownWatches: { count: 0 } }

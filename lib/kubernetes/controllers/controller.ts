@@ -22,6 +22,7 @@ import {
   type Result,
   WorkQueue
 } from '../client/index.js'
+import { type Feature, type Gates, gatesOf } from '../gates/index.js'
 import { type ApiObject, objectKey } from '../object/index.js'
 import { KindMap } from './discovery.js'
 import type { ControllerOptions } from './options.js'
@@ -29,6 +30,8 @@ import { Problems } from './problems.js'
 
 export interface ControllerDefinition {
   readonly name: string // `replicaset-controller`: its actor's name, and where its events come from.
+  /** It runs only in clusters that have this feature. */
+  readonly gate?: Feature
   /** The controller is started when an object of interest appears. */
   readonly interests: readonly Interest[]
   /** Others that will be needed too once this one is: they start at the same time. */
@@ -105,6 +108,7 @@ export class ControllerScope {
   readonly ctx: ControllerContext
   readonly client: ApiClient
   readonly options: ControllerOptions
+  readonly gates: Gates
   readonly #required: Informer<ApiObject>[] = []
   readonly #writes: OwnWrites
   readonly #problems = new Problems()
@@ -123,6 +127,7 @@ export class ControllerScope {
   ) {
     this.ctx = ctx
     this.options = options
+    this.gates = gatesOf(options.gates)
     this.joins = new Joins(ctx, answer)
     this.#writes = new OwnWrites(ctx)
     this.client = new ApiClient(ctx, { apiservers, fieldManager, writes: this.#writes })

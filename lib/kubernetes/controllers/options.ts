@@ -3,6 +3,7 @@
 import type { Firewall } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import type { IpFamily } from '../../runtime/std/index.js'
+import type { GateChoice } from '../gates/index.js'
 import type { RouterProtocol, RouteTable } from '../network/index.js'
 
 /** What the cluster's network does for controllers. */
@@ -12,6 +13,7 @@ export interface Network {
 }
 
 export interface ControllerOptions {
+  readonly gates?: GateChoice
   readonly nodeMonitorPeriodMs: number
   readonly nodeMonitorGracePeriodMs: number
   readonly nodeStartupGracePeriodMs: number

@@ -1,4 +1,14 @@
 // gates: which features of Kubernetes are on.
 
-export { choiceOf, decideGates, type GateChoice, type Switches, switchesOf } from './choice.js'
-export { defaultGates, type GateName, type Gates, gatedFields, gateNames } from './gates.js'
+export { choiceOf, decideGates, defaultGates, type GateChoice, gatesOf, type Switches, switchesOf } from './choice.js'
+export { type Feature, type Gates, gatedFields, gateNames, versionOf } from './gates.js'
+export { allGates, type GateName, stateOf } from './state.js'
+export {
+  defaultVersion,
+  type KubernetesVersion,
+  kubernetesVersions,
+  latestVersion,
+  minorOf,
+  parseVersion,
+  versionVariable
+} from './versions.js'

@@ -4,7 +4,7 @@
 // The table of gates names most of these fields. Three gates need more: an image volume goes with its mounts, a lifecycle that has
 // only a stop signal goes whole, and only some values of a container's restart policy are gated (pkg/api/pod/util.go).
 
-import { type GateName, type Gates, gatedFields, gateNames } from '../gates/index.js'
+import { type GateName, type Gates, gatedFields } from '../gates/index.js'
 import { type ApiObject, type Schemas, schemaIndexer, visitMarked } from '../object/index.js'
 import type { Container, PodSpec } from './core/pod-spec.js'
 import type { Kind } from './kind.js'
@@ -27,7 +27,7 @@ export function dropGatedFields(schemas: Schemas, open: Gates, kind: Kind, objec
   visitMarked(object, index, (gate, holder, name) => kept.has(gate) || delete holder[name])
   if (spec !== undefined && !kept.has('ImageVolume')) dropImages(spec)
   if (spec !== undefined && !kept.has('ContainerRestartRules')) for (const container of withOwnPolicy(spec)) delete container.restartPolicy
-  return new Set(gateNames.filter(name => kept.has(name)))
+  return kept as Gates
 }
 
 /** Where each kind describes its pods. */

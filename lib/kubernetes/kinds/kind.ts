@@ -2,12 +2,17 @@
 //
 // A kind is one file and one line in `index.ts`. Functions that change an object change the one they are given: its caller
 // owns it (a fresh decode or a clone), nothing else may hold it. They assume the schema walk has been here: types are right,
-// nulls and unknown fields are gone. They keep no state and take time as an argument.
+// nulls and unknown fields are gone. They keep no state and take time as an argument. `kindsWith` passes them the cluster's `gates`;
+// without that argument they go by the default ones.
 
-import type { Gates } from '../gates/index.js'
+import type { Feature, Gates } from '../gates/index.js'
 import type { ApiObject, FieldError, FieldSet, Schema, TableCell, TableColumn, Validate } from '../object/index.js'
 
 export interface Kind<T extends ApiObject = ApiObject> {
+  /** It is served only by clusters that have this feature. */
+  readonly gate?: Feature
+  /** Returns the data that depends on the gates, such as columns and subresources. */
+  varies?(gates: Gates): Partial<Kind<T>>
   readonly group: string // '' is the core group.
   readonly version: string
   readonly kind: string
@@ -37,25 +42,25 @@ export interface Kind<T extends ApiObject = ApiObject> {
   /** Absent: objects are stored as they are served. */
   readonly viewOf?: View<T>
   /** Faults of a name, or of a generateName's prefix; in upstream's words. `object`: whose name it is, where that counts. */
-  nameFaults(name: string, isPrefix: boolean, object: T): readonly string[]
+  nameFaults(name: string, isPrefix: boolean, object: T, gates?: Gates): readonly string[]
 
-  /** Fills in what the user left out, as upstream's versioned defaults do. Idempotent; run on every decode. `gates`: those that are open, if not the default ones. */
+  /** Fills in what the user left out, as upstream's versioned defaults do. Idempotent; run on every decode. */
   defaults(object: T, gates?: Gates): void
   /** Resets what a client may not set at creation (status, for most). Metadata is `beforeCreate`'s. */
-  prepareForCreate(object: T): void
+  prepareForCreate(object: T, gates?: Gates): void
   /** Carries over from `old` what an update of the main resource may not change (status, for most). */
-  prepareForUpdate(object: T, old: T): void
+  prepareForUpdate(object: T, old: T, gates?: Gates): void
   /** The same for `/status`: everything but status and what upstream lets through comes from `old`. */
-  prepareForStatusUpdate(object: T, old: T, nowMs: number): void
+  prepareForStatusUpdate(object: T, old: T, nowMs: number, gates?: Gates): void
   /** Whether the change from `old` is one `metadata.generation` counts. Absent: this kind has no generation. */
   generationChanged?(object: T, old: T): boolean
   /** Faults of any state of the object, metadata excluded. Run on every write: an object that is right must cost little. */
   validate(object: T, gates?: Gates): readonly FieldError[]
   /** Faults of a new object beyond those. */
-  validateNew?(object: T): readonly FieldError[]
+  validateNew?(object: T, gates?: Gates): readonly FieldError[]
   /** Faults of a change: what may not change, or not so. */
-  validateUpdate(object: T, old: T): readonly FieldError[]
-  validateStatusUpdate(object: T, old: T): readonly FieldError[]
+  validateUpdate(object: T, old: T, gates?: Gates): readonly FieldError[]
+  validateStatusUpdate(object: T, old: T, gates?: Gates): readonly FieldError[]
   /** What an applier does not come to own, since a request of that subresource cannot write it (upstream's GetResetFields). Absent: the spec. */
   readonly statusResets?: FieldSet
   /** The same of a request of the object itself. Absent: the status. */
@@ -63,10 +68,10 @@ export interface Kind<T extends ApiObject = ApiObject> {
   /** Finalizers need no domain in their names: in any write, or only in one of the status. */
   readonly anyFinalizer?: true | 'status'
   /** What whoever writes the object should know though it is accepted. `old`: undefined for a new object. */
-  warnings?(object: T, old: T | undefined): readonly string[]
+  warnings?(object: T, old: T | undefined, gates?: Gates): readonly string[]
   /** The same of a new object before `prepareForCreate` has changed it, and of a status that is written. */
-  sentWarnings?(object: T): readonly string[]
-  statusWarnings?(object: T): readonly string[]
+  sentWarnings?(object: T, gates?: Gates): readonly string[]
+  statusWarnings?(object: T, gates?: Gates): readonly string[]
   /** Told to who deletes one without a word of its dependents. */
   readonly orphanWarning?: string
   /** Why to use another kind instead: told with every request. */
@@ -83,7 +88,7 @@ export interface Kind<T extends ApiObject = ApiObject> {
 
   readonly columns: readonly TableColumn[]
   /** One cell a column, as kubectl get prints them. `nowMs`: the cluster's clock, Unix milliseconds. */
-  cells(object: T, nowMs: number): TableCell[]
+  cells(object: T, nowMs: number, gates?: Gates): TableCell[]
 
   /**
    * Graceful deletion: the seconds to wait, given what the DeleteOptions asked for. 0 deletes at once. Absent: always at once.
@@ -144,9 +149,9 @@ export interface Subresource {
 /** What an update through a subresource does to an object. */
 export interface Part {
   /** Carries over from `old` what may not be changed this way. */
-  prepare(object: ApiObject, old: ApiObject): void
+  prepare(object: ApiObject, old: ApiObject, gates?: Gates): void
   /** Returns the faults beyond those that the kind's `validate` finds. */
-  validate?(object: ApiObject, old: ApiObject): readonly FieldError[]
+  validate?(object: ApiObject, old: ApiObject, gates?: Gates): readonly FieldError[]
   /** The fields that nobody comes to own this way, if they differ from the kind's `resets`. */
   readonly resets?: FieldSet
 }

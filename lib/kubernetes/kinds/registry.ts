@@ -1,6 +1,6 @@
 // The registry: every kind by its names. A new kind is one file and one line here.
 
-import type { GateName, Gates } from '../gates/index.js'
+import type { Gates } from '../gates/index.js'
 import { mutatingAdmissionPolicyKind } from './admissionregistration/mutating-admission-policy.js'
 import { mutatingAdmissionPolicyBindingKind } from './admissionregistration/mutating-admission-policy-binding.js'
 import { mutatingWebhookConfigurationKind } from './admissionregistration/mutating-webhook-configuration.js'
@@ -40,6 +40,7 @@ import { endpointSliceKind } from './discovery/endpoint-slice.js'
 import { eventsEventKind } from './events/event.js'
 import { flowSchemaKind } from './flowcontrol/flow-schema.js'
 import { priorityLevelConfigurationKind } from './flowcontrol/priority-level-configuration.js'
+import { withGates } from './gated-kind.js'
 import type { Kind } from './kind.js'
 import { ingressKind } from './networking/ingress.js'
 import { ingressClassKind } from './networking/ingress-class.js'
@@ -107,6 +108,8 @@ const served: readonly Kind[] = [
   runtimeClassKind,
   podDisruptionBudgetKind,
   priorityClassKind,
+  mutatingAdmissionPolicyKind,
+  mutatingAdmissionPolicyBindingKind,
   mutatingWebhookConfigurationKind,
   validatingAdmissionPolicyKind,
   validatingAdmissionPolicyBindingKind,
@@ -128,30 +131,24 @@ const served: readonly Kind[] = [
   eventsEventKind
 ]
 
-/** Served while their gate is open. */
-const gated: Partial<Readonly<Record<GateName, readonly Kind[]>>> = {
-  MutatingAdmissionPolicy: [mutatingAdmissionPolicyKind, mutatingAdmissionPolicyBindingKind]
-}
+const placeOf = ({ group, plural }: Kind): string => `${group} ${plural}`
 
-/** The kinds as they are with these gates. */
+/** Of every version, in the order of discovery: by group, then by name. */
+export const allKinds: readonly Kind[] = [...served].sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))
+
+/** Those that every cluster serves. */
+export const kinds: readonly Kind[] = allKinds.filter(({ gate }) => gate === undefined)
+
+/** The kinds that are served with these gates, as they are with them. */
 export function kindsWith(gates: Gates): readonly Kind[] {
   const opened = new Map<Kind, Kind>()
   const open = (kind: Kind): Kind => {
-    const known = opened.get(kind)
-    if (known !== undefined) return known
-    const made: Kind = {
-      ...kind,
-      ...(kind.viewOf && { viewOf: { ...kind.viewOf, kind: open(kind.viewOf.kind) } }),
-      defaults: object => kind.defaults(object, gates),
-      validate: (object, inUse = gates) => kind.validate(object, inUse)
+    const made = opened.get(kind) ?? {
+      ...withGates(kind, gates),
+      ...(kind.viewOf && { viewOf: { ...kind.viewOf, kind: open(kind.viewOf.kind) } })
     }
     opened.set(kind, made)
     return made
   }
-  return [...kinds, ...[...gates].flatMap(name => gated[name] ?? [])].map(open)
+  return allKinds.filter(({ gate }) => gate === undefined || gates.has(gate)).map(open)
 }
-
-const placeOf = ({ group, plural }: Kind): string => `${group} ${plural}`
-
-/** In the order of discovery: by group, then by name. */
-export const kinds: readonly Kind[] = [...served].sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))

@@ -4,6 +4,7 @@ import type { GrpcHealthProtocol } from '../../io/grpc-health/index.js'
 import type { SocketsProtocol } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import type { ApiClient, ClientContext, Recorder } from '../client/index.js'
+import type { Gates } from '../gates/index.js'
 import type { Container, Pod } from '../kinds/index.js'
 import type { ObjectReference } from '../object/index.js'
 import type { NodeLoad } from './admission/predicates.js'
@@ -47,6 +48,7 @@ export interface NodeHost {
   readonly devicePlugins?: DevicePlugins | undefined
   /** How long containers wait that crash. */
   readonly crashPace: BackOffPace
+  readonly gates: Gates
   /** How long a pod takes to start, and a container to stop, on top of what they really take. */
   readonly podDelayMs: number
   readonly faults: PodFaults

@@ -1,4 +1,4 @@
-// names: one row for each kind of Kubernetes 1.34: what it is called in paths, in objects, by people and in the store.
+// names: one row for each kind of Kubernetes: what it is called in paths, in objects, by people and in the store.
 //
 // All read it: the kinds themselves (lib/kubernetes/kinds), clients, and the build, which makes schemas of every row and OpenAPI documents
 // of those that are served. A kind that is not served yet has its row already: to serve it takes one file and one line in the registry.
@@ -118,6 +118,8 @@ export const names = {
   certificateSigningRequests: cluster('certificates.k8s.io/v1', 'CertificateSigningRequest', 'certificatesigningrequests', {
     shortNames: ['csr']
   }),
+  clusterTrustBundles: cluster('certificates.k8s.io/v1', 'ClusterTrustBundle', 'clustertrustbundles'),
+  podCertificateRequests: within('certificates.k8s.io/v1', 'PodCertificateRequest', 'podcertificaterequests'),
   leases: within('coordination.k8s.io/v1', 'Lease', 'leases'),
   endpointSlices: within('discovery.k8s.io/v1', 'EndpointSlice', 'endpointslices'),
   eventsEvents: within('events.k8s.io/v1', 'Event', 'events', { shortNames: ['ev'] }),
@@ -138,11 +140,13 @@ export const names = {
   roles: within('rbac.authorization.k8s.io/v1', 'Role', 'roles'),
 
   deviceClasses: cluster('resource.k8s.io/v1', 'DeviceClass', 'deviceclasses'),
+  deviceTaintRules: cluster('resource.k8s.io/v1', 'DeviceTaintRule', 'devicetaintrules'),
   resourceClaims: within('resource.k8s.io/v1', 'ResourceClaim', 'resourceclaims'),
   resourceClaimTemplates: within('resource.k8s.io/v1', 'ResourceClaimTemplate', 'resourceclaimtemplates'),
   resourceSlices: cluster('resource.k8s.io/v1', 'ResourceSlice', 'resourceslices'),
 
   priorityClasses: cluster('scheduling.k8s.io/v1', 'PriorityClass', 'priorityclasses', { shortNames: ['pc'] }),
+  storageVersionMigrations: cluster('storagemigration.k8s.io/v1', 'StorageVersionMigration', 'storageversionmigrations'),
   csiDrivers: cluster('storage.k8s.io/v1', 'CSIDriver', 'csidrivers'),
   csiNodes: cluster('storage.k8s.io/v1', 'CSINode', 'csinodes'),
   csiStorageCapacities: within('storage.k8s.io/v1', 'CSIStorageCapacity', 'csistoragecapacities'),

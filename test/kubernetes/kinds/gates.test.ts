@@ -4,12 +4,12 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { gates } from '../../../lib/kubernetes/gates/gates.js'
 import {
-  choiceOf,
   decideGates,
   defaultGates,
   type GateName,
   gatedFields,
   gateNames,
+  stateOf,
   switchesOf
 } from '../../../lib/kubernetes/gates/index.js'
 import { dropGatedFields, kindsWith } from '../../../lib/kubernetes/kinds/index.js'
@@ -17,8 +17,8 @@ import type { Schema } from '../../../lib/kubernetes/object/index.js'
 import { kindOf } from './kind-of.js'
 
 const models: Record<string, Schema> = JSON.parse(readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8'))
-const byDefault = [...defaultGates]
-const alphas = gateNames.filter(name => gates[name].stage === 'alpha')
+const byDefault = gateNames.filter(name => defaultGates.has(name))
+const alphas = gateNames.filter(name => gates[name]?.switches === 'always' && stateOf(name, '1.34')?.stage === 'alpha')
 const mutation = 'MutatingAdmissionPolicy'
 const version = 'admissionregistration.k8s.io/v1beta1'
 
@@ -41,10 +41,13 @@ t.test('what becomes of a choice', async t => {
     ['Foo=false', '', [], [], 'unrecognized feature gate: Foo']
   ]
   for (const [features, versions, opened, closed, said] of table) {
-    const { open, refused, idle } = decideGates({ featureGates: switchesOf(features), runtimeConfig: switchesOf(versions, 'true') })
+    const { open, refused, idle, effective } = decideGates({
+      featureGates: switchesOf(features),
+      runtimeConfig: switchesOf(versions, 'true')
+    })
     const expected = [...byDefault, ...opened].filter(name => !closed.includes(name)).sort()
     t.strictSame([[...open].sort(), [...refused, ...idle].join()], [expected, said], `${features} ${versions}`)
-    t.strictSame(decideGates(choiceOf(open)), { open, refused: [], idle: [] }, 'it can be passed on')
+    t.strictSame(decideGates(effective), { open, refused, idle: [], effective }, 'it can be passed on')
   }
   t.throws(() => switchesOf('ImageVolume'), { message: 'missing bool value for ImageVolume' })
   const invalid = 'invalid value of ImageVolume=maybe, err: strconv.ParseBool: parsing "maybe": invalid syntax'

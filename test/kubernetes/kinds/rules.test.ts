@@ -6,7 +6,8 @@
 //     update spec {…}      an update of the base by it
 //     defaults spec {…}    what is filled in of the change, beyond what is filled in of the base
 //     row status {…}       the cells of `kubectl get -o wide`, a minute after the base was made
-//     gates [A, B]         these are open for the rest of the text
+//     gates [A, B]         these are open too, for the rest of the text
+//     version 1.36         the rest of the text is of this version, with its default gates
 //
 // `{label}` and others stand for upstream's long rules of names.
 
@@ -14,7 +15,15 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { parse } from 'yaml'
-import { defaultGates, type GateName } from '../../../lib/kubernetes/gates/index.js'
+import {
+  defaultGates,
+  defaultVersion,
+  type GateName,
+  gatesOf,
+  type KubernetesVersion,
+  parseVersion,
+  versionOf
+} from '../../../lib/kubernetes/gates/index.js'
 import {
   beforeCreate,
   beforeStatusUpdate,
@@ -37,7 +46,7 @@ import {
   searchDomainFaults
 } from '../../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
-import { models } from './drawn.js'
+import { modelsOf } from './drawn.js'
 
 const directory = 'test/kubernetes/kinds/rules'
 const records = process.env.KABUKI_RECORD === '1'
@@ -53,8 +62,19 @@ const rules = {
 }
 
 let gates = defaultGates
+let models = modelsOf(defaultVersion)
 let served = kindsWith(gates)
-const schemas = { get: (name: string) => models[name] }
+let schemas = { get: (name: string) => models[name] }
+
+function use(kubernetesVersion: KubernetesVersion, opened: readonly GateName[] = []): void {
+  if (kubernetesVersion !== versionOf(gates)) {
+    models = modelsOf(kubernetesVersion)
+    schemas = { ...schemas } // What is derived from schemas is cached by their identity.
+  }
+  gates = new Set([...gatesOf({ kubernetesVersion }), ...opened])
+  served = kindsWith(gates)
+}
+
 const kindOf = (apiVersion: string, name: string): Kind | undefined =>
   served.find(({ group, version, kind }) => kind === name && (group === '' ? version : `${group}/${version}`) === apiVersion)
 
@@ -118,9 +138,9 @@ function run(text: string): string {
     const [, verb = '', place = '', yaml = ''] = /^(?:(update|status|defaults|row) )?(\S+) (.+)$/.exec(line) ?? []
     const change = parse(yaml) as object
     let said: string[]
-    if (place === 'gates') {
-      gates = new Set(change as readonly GateName[])
-      served = kindsWith(gates)
+    if (place === 'gates' || place === 'version') {
+      if (place === 'version') use(parseVersion(yaml))
+      else use(versionOf(gates), change as readonly GateName[])
       said = []
     } else if (place === 'base') {
       base = change as ApiObject
@@ -146,8 +166,7 @@ for (const name of readdirSync(directory)) {
   t.test(name, async t => {
     const path = join(directory, name)
     const text = readFileSync(path, 'utf8')
-    gates = defaultGates
-    served = kindsWith(gates)
+    use(defaultVersion)
     const result = run(text)
     if (records) writeFileSync(path, result)
     const expected = text.split(/\n\n+/)

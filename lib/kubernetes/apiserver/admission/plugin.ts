@@ -5,7 +5,7 @@
 
 import type { Flow, Joins } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
-import type { GateName } from '../../gates/index.js'
+import type { Feature } from '../../gates/index.js'
 import type { ApiObject, DeleteOptions } from '../../object/index.js'
 import type { Scheme } from '../apply/versions.js'
 import type { Authorizing } from '../authorization/authorizer.js'
@@ -49,7 +49,7 @@ export interface Plugin {
   /** It takes part only where it is asked for by name. */
   readonly isOptional?: true
   /** It takes part only while this gate is open. */
-  readonly gate?: GateName
+  readonly gate?: Feature
   readonly handles: readonly Handled[]
   /**
    * Fills in and refuses, before the object is validated. `again`: it changed what others go by, so that all plugins are asked once more, and

@@ -1,5 +1,6 @@
 // Storage: what a part of the apiserver is handed to read objects, or to write them too.
 
+import type { Gates } from '../../gates/index.js'
 import type { ServerContext } from '../context/context.js'
 import type { Catalogue, Resource } from '../resources/catalogue.js'
 import type { EncryptionTransformer } from './encryption/encryption-transformer.js'
@@ -12,6 +13,7 @@ export interface CacheReader {
   readonly ctx: ServerContext
   readonly catalogue: Catalogue
   readonly cache: WatchCache
+  readonly gates: Gates
 }
 
 export interface Storage extends CacheReader {

@@ -4,7 +4,6 @@
 // one that only changes a part of its object: the kind says which part, and that is all.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Gates } from '../../gates/index.js'
 import type { Kind, Subresource } from '../../kinds/index.js'
 import type { Authenticating } from '../authentication/token-authenticator.js'
 import type { Call, Reply } from '../request/call.js'
@@ -25,7 +24,6 @@ import { streamed } from './streaming.js'
 import { requestToken } from './token-request.js'
 
 export interface SubresourceRegistry extends Registry {
-  readonly gates: Gates
   /** Issues the tokens of service accounts. */
   readonly authentication: Authenticating
 }

@@ -1,7 +1,6 @@
 // Registry: what a verb needs to serve any stored resource (upstream's generic registry).
 
 import type { Joins } from '../../../runtime/actor/index.js'
-import type { Gates } from '../../gates/index.js'
 import type { AdmissionChain } from '../admission/admission.js'
 import type { Scheme } from '../apply/versions.js'
 import type { Authorizing } from '../authorization/authorizer.js'
@@ -14,5 +13,4 @@ export interface Registry extends Storage, Scheme {
   readonly joins: Joins
   /** The Lease by which the scheduler's ComponentStatus is judged. */
   readonly schedulerLease: string
-  readonly gates: Gates
 }

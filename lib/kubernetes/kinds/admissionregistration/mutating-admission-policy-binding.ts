@@ -15,6 +15,7 @@ export interface MutatingAdmissionPolicyBinding extends ApiObject {
 
 export const mutatingAdmissionPolicyBindingKind: Kind<MutatingAdmissionPolicyBinding> = defineKind<MutatingAdmissionPolicyBinding>({
   ...names.mutatingAdmissionPolicyBindings,
+  gate: 'MutatingAdmissionPolicy',
   anyFinalizer: true,
   ...policyBindingDefinition,
   validate: validateBinding

@@ -20,6 +20,7 @@ export interface Mutation {
 
 export const mutatingAdmissionPolicyKind: Kind<MutatingAdmissionPolicy> = defineKind<MutatingAdmissionPolicy>({
   ...names.mutatingAdmissionPolicies,
+  gate: 'MutatingAdmissionPolicy',
   anyFinalizer: true,
   ...policyDefinition(column('Mutations', 'How many changes there are.', 'integer'), ({ spec }) => spec.mutations?.length ?? 0),
   validate: validatePolicy

@@ -137,7 +137,7 @@ t.test('whoever writes a policy is told where its types are wrong', async t => {
 t.test('policies change objects, where they are served', async t => {
   const beta = '/apis/admissionregistration.k8s.io/v1beta1'
   t.equal((await cluster.get(`${beta}/mutatingadmissionpolicies`)).status, 404, 'as upstream, not by default')
-  const own = await TestCluster.start({ gates: ['MutatingAdmissionPolicy'] })
+  const own = await TestCluster.start({ gates: { featureGates: { MutatingAdmissionPolicy: true }, runtimeConfig: { 'api/beta': true } } })
   t.teardown(() => own.close())
   for (const { spec, why } of wrongMutations) {
     const { status, body } = await own.post(`${beta}/mutatingadmissionpolicies`, policyOf('wrong', spec))

@@ -5,7 +5,9 @@ import { TestCluster } from '../fixture-cluster.js'
 import { configMap, configMaps, deployment, deployments, pod, pods } from '../samples.js'
 import { resultOf, updateCases } from './update-cases.js'
 
-const cluster = await TestCluster.start({ gates: ['HostnameOverride', 'ImageVolume', 'ContainerRestartRules'] })
+const cluster = await TestCluster.start({
+  gates: { featureGates: { HostnameOverride: true, ImageVolume: true, ContainerRestartRules: true } }
+})
 const plain = await TestCluster.start()
 t.teardown(() => [cluster, plain].map(one => one.close()))
 await cluster.admitPods()
@@ -32,7 +34,7 @@ t.test('an object that uses a gate can be labelled after the gate is closed', as
   const web = deployment('gated')
   web.spec.template.spec = gated
   const before = { [pods]: await cluster.post(pods, pod('gated', gated)), [deployments]: await cluster.post(deployments, web) }
-  cluster.startServer(1, undefined, { gates: [] })
+  cluster.startServer(1, undefined, { gates: {} })
   await cluster.until('ready', () => cluster.facts('control-1/apiserver').ready === true)
   for (const [path, { body: stored }] of Object.entries(before)) {
     const label = { method: 'PATCH', contentType: 'application/merge-patch+json', body: { metadata: { labels: { a: 'a' } } } }

@@ -1,0 +1,24 @@
+// Source: the Go modules of an upstream release. The `go` command downloads them into its cache.
+
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { KubernetesVersion } from '../../lib/kubernetes/gates/index.js'
+
+/** The patch release from which the facts of each version are taken. */
+const patches: Readonly<Record<KubernetesVersion, number>> = { '1.34': 3, '1.35': 12, '1.36': 8, '1.37': 3 }
+
+const directories = new Map<string, string>()
+
+/** Returns where a package or file such as `k8s.io/api/core/v1` is on this machine. */
+export function sourcePath(version: KubernetesVersion, path: string): string {
+  const [host, name, ...rest] = path.split('/')
+  const module = `${host}/${name}@v${name === 'kubernetes' ? version : version.replace(/^1/, '0')}.${patches[version]}`
+  const directory: string =
+    directories.get(module) ?? JSON.parse(execFileSync('go', ['mod', 'download', '-json', module], { cwd: tmpdir(), encoding: 'utf8' })).Dir
+  directories.set(module, directory)
+  return join(directory, ...rest)
+}
+
+export const readSource = (version: KubernetesVersion, path: string): string => readFileSync(sourcePath(version, path), 'utf8')

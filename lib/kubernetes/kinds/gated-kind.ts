@@ -1,0 +1,32 @@
+// Gated kind: a kind as one cluster serves it. Each of its functions gets that cluster's gates as its last argument.
+
+import type { Gates } from '../gates/index.js'
+import type { Kind, Part } from './kind.js'
+
+export function withGates(defined: Kind, gates: Gates): Kind {
+  const kind = { ...defined, ...defined.varies?.(gates) }
+  const { validateNew, warnings, sentWarnings, statusWarnings } = kind
+  return {
+    ...kind,
+    subresources: kind.subresources.map(one => (one.part === undefined ? one : { ...one, part: partWith(one.part, gates) })),
+    nameFaults: (name, isPrefix, object) => kind.nameFaults(name, isPrefix, object, gates),
+    defaults: object => kind.defaults(object, gates),
+    prepareForCreate: object => kind.prepareForCreate(object, gates),
+    prepareForUpdate: (object, old) => kind.prepareForUpdate(object, old, gates),
+    prepareForStatusUpdate: (object, old, nowMs) => kind.prepareForStatusUpdate(object, old, nowMs, gates),
+    validate: (object, inUse = gates) => kind.validate(object, inUse),
+    validateUpdate: (object, old) => kind.validateUpdate(object, old, gates),
+    validateStatusUpdate: (object, old) => kind.validateStatusUpdate(object, old, gates),
+    cells: (object, nowMs) => kind.cells(object, nowMs, gates),
+    ...(validateNew && { validateNew: object => validateNew(object, gates) }),
+    ...(warnings && { warnings: (object, old) => warnings(object, old, gates) }),
+    ...(sentWarnings && { sentWarnings: object => sentWarnings(object, gates) }),
+    ...(statusWarnings && { statusWarnings: object => statusWarnings(object, gates) })
+  }
+}
+
+const partWith = (part: Part, gates: Gates): Part => ({
+  ...part,
+  prepare: (object, old) => part.prepare(object, old, gates),
+  validate: (object, old) => part.validate?.(object, old, gates) ?? []
+})
