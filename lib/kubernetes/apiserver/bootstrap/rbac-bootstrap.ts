@@ -22,7 +22,9 @@ interface Default extends Created {
 }
 
 export function* bootstrapRoles(context: BootstrapContext, send: Send): Flow<void> {
-  const { clusterRoles, clusterRoleBindings, roles, roleBindings } = context.isPlain ? plainPolicy() : defaultPolicy()
+  const { clusterRoles, clusterRoleBindings, roles, roleBindings } = context.isPlain
+    ? plainPolicy(context.gates)
+    : defaultPolicy(context.gates)
   const defaults = (kind: Kind, objects: readonly ApiObject[], correct: Default['correct']): Default[] =>
     defaultsOf(context, kind, objects).map(one => ({ ...one, correct }))
   const ofCluster = [

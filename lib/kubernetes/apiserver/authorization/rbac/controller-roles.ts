@@ -1,8 +1,8 @@
-// Controller roles: what each controller of kube-controller-manager may do: upstream's of 1.34 with its default features
+// Controller roles: what each controller of kube-controller-manager may do: upstream's
 // (plugin/pkg/auth/authorizer/rbac/bootstrappolicy/controller_policy.go). Each is a ClusterRole `system:controller:NAME`, bound to the service
 // account NAME of kube-system.
 
-import { events, type RoleRows, rule } from './role-rows.js'
+import { before, events, type RoleRows, rule, when } from './role-rows.js'
 
 const discovery = 'discovery.k8s.io'
 const certificates = 'certificates.k8s.io'
@@ -82,7 +82,7 @@ export const controllerRows: RoleRows = {
     rule('update patch', 'core', 'persistentvolumeclaims/status'),
     rule('read', 'core', 'persistentvolumeclaims'),
     events,
-    rule('get', 'core', 'services')
+    ...before('1.36', rule('get', 'core', 'services'))
   ],
   'ephemeral-volume-controller': [
     rule('read', 'core', 'pods'),
@@ -96,7 +96,22 @@ export const controllerRows: RoleRows = {
     rule('read create delete', 'resource.k8s.io', 'resourceclaims'),
     rule('update patch', 'resource.k8s.io', 'resourceclaims resourceclaims/status'),
     rule('update patch', 'core', 'pods/status'),
-    events
+    events,
+    ...when('DRAResourceClaimGranularStatusAuthorization', rule('update patch', 'resource.k8s.io', 'resourceclaims/binding'))
+  ],
+  'device-taint-eviction-controller': [
+    ...when(
+      'DRADeviceTaints',
+      rule('read delete', 'core', 'pods'),
+      rule('update patch', 'core', 'pods/status'),
+      rule('read', 'resource.k8s.io', 'resourceclaims resourceslices deviceclasses'),
+      events
+    ),
+    ...when(
+      'DRADeviceTaintRules',
+      rule('update patch', 'resource.k8s.io', 'devicetaintrules/status'),
+      rule('read', 'resource.k8s.io', 'devicetaintrules')
+    )
   ],
   'generic-garbage-collector': [rule('read patch update delete', '*', '*'), events],
   'horizontal-pod-autoscaler': [
@@ -126,6 +141,7 @@ export const controllerRows: RoleRows = {
     rule('patch update', 'core', 'nodes/status'),
     rule('patch update', 'core', 'pods/status'),
     rule('read delete', 'core', 'pods'),
+    ...when('1.37', rule('read', 'coordination.k8s.io', 'leases')),
     events
   ],
   'persistent-volume-binder': [
@@ -138,7 +154,7 @@ export const controllerRows: RoleRows = {
     rule('list watch', 'core', 'nodes'),
     events,
     rule('watch', 'core', 'events'),
-    rule('get', 'core', 'services')
+    ...before('1.36', rule('get', 'core', 'services'))
   ],
   'pod-garbage-collector': [rule('list watch delete', 'core', 'pods'), rule('read', 'core', 'nodes'), rule('patch', 'core', 'pods/status')],
   'replicaset-controller': [
@@ -197,7 +213,26 @@ export const controllerRows: RoleRows = {
     rule('create', 'authorization.k8s.io', 'subjectaccessreviews'),
     events
   ],
-  'pvc-protection-controller': [rule('read update', 'core', 'persistentvolumeclaims'), rule('read', 'core', 'pods'), events],
+  podcertificaterequestcleaner: when('PodCertificateRequest', rule('read delete', certificates, 'podcertificaterequests')),
+  'kube-apiserver-serving-clustertrustbundle-publisher': when(
+    'ClusterTrustBundle',
+    rule('attest', certificates, 'signers', 'kubernetes.io/kube-apiserver-serving'),
+    rule('create update delete list watch', certificates, 'clustertrustbundles'),
+    events
+  ),
+  'storage-version-migrator-controller': when(
+    'StorageVersionMigrator',
+    rule('list patch', '*', '*'),
+    rule('get', 'apiextensions.k8s.io', 'customresourcedefinitions'),
+    rule('patch', 'apiextensions.k8s.io', 'customresourcedefinitions/status'),
+    rule('update', 'storagemigration.k8s.io', 'storageversionmigrations/status')
+  ),
+  'pvc-protection-controller': [
+    rule('read update', 'core', 'persistentvolumeclaims'),
+    ...when('1.36', rule('update', 'core', 'persistentvolumeclaims/status')),
+    rule('read', 'core', 'pods'),
+    events
+  ],
   'pv-protection-controller': [rule('read update', 'core', 'persistentvolumes'), events],
   'volumeattributesclass-protection-controller': [
     rule('read', 'core', 'persistentvolumeclaims'),

@@ -2,11 +2,12 @@
 //
 // The apiserver knows them before the store does: until they are written there, they count as they stand here (role-index.ts).
 
+import { defaultGates, type Gates } from '../../../gates/index.js'
 import { type Binding, type ClusterRole, type PolicyRule, type Role, rbacGroup, type Subject } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
 import { controllerRows } from './controller-roles.js'
 import { aggregatedRows, clusterRoleRows, roleRows } from './default-roles.js'
-import { events, type RoleRows, rule } from './role-rows.js'
+import { events, type RoleRows, rule, rulesWith } from './role-rows.js'
 
 export interface Policy {
   readonly clusterRoles: readonly ClusterRole[]
@@ -39,6 +40,7 @@ const clusterSubjects: Readonly<Record<string, readonly Subject[]>> = {
   'system:kube-scheduler': [user('system:kube-scheduler')],
   'system:volume-scheduler': [user('system:kube-scheduler')],
   'system:node': [],
+  'system:cluster-trust-bundle-discovery': [group('system:serviceaccounts')],
   'system:service-account-issuer-discovery': [group('system:serviceaccounts')]
 }
 
@@ -115,16 +117,17 @@ export const hasController = (name: string): boolean =>
 export const isOfController = ({ metadata: { name = '' } }: ApiObject): boolean =>
   name.startsWith(controllerPrefix) || name.startsWith(ownPrefix)
 
-let known: Policy | undefined
+const known = new WeakMap<Gates, Policy>()
 
-export function defaultPolicy(): Policy {
-  known ??= makePolicy()
-  return known
+export function defaultPolicy(gates = defaultGates): Policy {
+  const policy = known.get(gates) ?? makePolicy(gates)
+  known.set(gates, policy)
+  return policy
 }
 
 /** As an API server has it where no controller runs: nobody aggregates roles, and kabuki's controllers need none. */
-export function plainPolicy(): Policy {
-  const { clusterRoles, clusterRoleBindings, ...rest } = defaultPolicy()
+export function plainPolicy(gates: Gates): Policy {
+  const { clusterRoles, clusterRoleBindings, ...rest } = defaultPolicy(gates)
   const isUpstreams = ({ metadata: { name = '' } }: ApiObject): boolean => !name.startsWith(ownPrefix)
   const emptied = ({ rules: _, ...role }: ClusterRole): ClusterRole => role
   return {
@@ -134,28 +137,37 @@ export function plainPolicy(): Policy {
   }
 }
 
-function makePolicy(): Policy {
-  const controllers = Object.entries(controllerRows).map(([name, rules]) => [`${controllerPrefix}${name}`, rules, account(name)] as const)
-  const own = Object.entries(ownRows).map(([name, rules]) => [`${ownPrefix}${name}`, rules, account(name)] as const)
+function makePolicy(gates: Gates): Policy {
+  // A role whose rules all need a closed gate does not exist.
+  const rolesOf = (rows: RoleRows) =>
+    Object.entries(rows)
+      .map(([name, rules]) => [name, rulesWith(gates, rules)] as const)
+      .filter(([, rules]) => rules.length > 0)
+  const general = new Map(rolesOf(clusterRoleRows))
+  const controllers = rolesOf(controllerRows).map(([name, rules]) => [`${controllerPrefix}${name}`, rules, account(name)] as const)
+  const own = rolesOf(ownRows).map(([name, rules]) => [`${ownPrefix}${name}`, rules, account(name)] as const)
   return {
-    clusterRoles: clusterRoles([...Object.entries(clusterRoleRows), ...controllers, ...own]),
+    clusterRoles: clusterRoles(gates, [...general, ...controllers, ...own]),
     clusterRoleBindings: [
-      ...Object.entries(clusterSubjects).map(([name, who]) => binding('ClusterRole', name, who)),
+      ...Object.entries(clusterSubjects).flatMap(([name, who]) => (general.has(name) ? binding('ClusterRole', name, who) : [])),
       ...[...controllers, ...own].map(([name, , who]) => binding('ClusterRole', name, [who]))
     ],
-    roles: Object.entries(roleRows).map(([path, rules]) => ({ ...headOf('Role', path), rules: [...rules] })),
+    roles: rolesOf(roleRows).map(([path, rules]) => ({ ...headOf('Role', path), rules: [...rules] })),
     roleBindings: subjects.map(([path, who, name]) => binding('Role', path, who, name))
   }
 }
 
-function clusterRoles(rows: readonly (readonly [name: string, rules: readonly PolicyRule[], ...rest: unknown[]])[]): ClusterRole[] {
+function clusterRoles(
+  gates: Gates,
+  rows: readonly (readonly [name: string, rules: readonly PolicyRule[], ...rest: unknown[]])[]
+): ClusterRole[] {
   const gatherers = new Map(Object.keys(aggregatedRows).map(name => [`system:aggregate-to-${name}`, name]))
   const plain = rows.map(([name, rules]): ClusterRole => ({ ...headOf('ClusterRole', name, gatherers.get(name)), rules: [...rules] }))
   const gathering = Object.entries(aggregatedRows).map(
     ([name, { rules, gatheredBy }]): ClusterRole => ({
       ...headOf('ClusterRole', name, gatheredBy),
       aggregationRule: { clusterRoleSelectors: [{ matchLabels: { [aggregationLabel(name)]: 'true' } }] },
-      rules: [...rules]
+      rules: rulesWith(gates, rules)
     })
   )
   return [...plain, ...gathering]

@@ -1,14 +1,18 @@
-// Default roles: the ClusterRoles and Roles that every cluster has, but for those of controllers (controller-roles.ts): upstream's of 1.34 with
-// its default features (plugin/pkg/auth/authorizer/rbac/bootstrappolicy: policy.go, namespace_policy.go).
+// Default roles: the ClusterRoles and Roles that every cluster has, but for those of controllers (controller-roles.ts): upstream's
+// (plugin/pkg/auth/authorizer/rbac/bootstrappolicy: policy.go, namespace_policy.go).
 
-import type { PolicyRule } from '../../../kinds/index.js'
-import { events, paths, type RoleRows, rule } from './role-rows.js'
+import { before, events, paths, type RoleRows, type RuleRow, rule, when } from './role-rows.js'
 
 const health = '/healthz /livez /readyz'
 const certificates = 'certificates.k8s.io'
 const requests = 'certificatesigningrequests'
 const approvers = 'system:certificates.k8s.io'
 const reviews = [rule('create', 'authentication.k8s.io', 'tokenreviews'), rule('create', 'authorization.k8s.io', 'subjectaccessreviews')]
+
+const onEvents = (verbs: string): RuleRow[] => [
+  ...before('1.35', rule(verbs, 'core', 'events')),
+  ...when('1.35', rule(verbs, 'core events.k8s.io', 'events'))
+]
 
 /** What a node may do; the Node authorizer says so, and nobody is bound to the role. */
 const node = [
@@ -18,7 +22,7 @@ const node = [
   rule('create read', 'core', 'nodes'),
   rule('update patch', 'core', 'nodes/status'),
   rule('update patch', 'core', 'nodes'),
-  rule('create update patch', 'core', 'events'),
+  ...onEvents('create update patch'),
   rule('read', 'core', 'pods'),
   rule('create delete', 'core', 'pods'),
   rule('update patch', 'core', 'pods/status'),
@@ -36,7 +40,9 @@ const node = [
   rule('read', 'node.k8s.io', 'runtimeclasses'),
   rule('get', 'resource.k8s.io', 'resourceclaims'),
   rule('deletecollection', 'resource.k8s.io', 'resourceslices'),
-  rule('get', 'core', 'serviceaccounts')
+  ...when('ClusterTrustBundle', rule('read', certificates, 'clustertrustbundles')),
+  rule('get', 'core', 'serviceaccounts'),
+  ...when('PodCertificateRequest', rule('read create', certificates, 'podcertificaterequests'))
 ]
 
 const scheduler = [
@@ -63,7 +69,10 @@ const scheduler = [
   rule('read update patch', 'resource.k8s.io', 'resourceclaims'),
   rule('read update patch', 'resource.k8s.io', 'resourceclaims/status'),
   rule('update', 'core', 'pods/finalizers'),
-  rule('read', 'resource.k8s.io', 'resourceslices')
+  rule('read', 'resource.k8s.io', 'resourceslices'),
+  ...when('DRAExtendedResource', rule('create delete', 'resource.k8s.io', 'resourceclaims')),
+  ...when('DRADeviceTaintRules', rule('read', 'resource.k8s.io', 'devicetaintrules')),
+  ...when('DRAResourceClaimGranularStatusAuthorization', rule('update patch', 'resource.k8s.io', 'resourceclaims/binding'))
 ]
 
 const controllerManager = [
@@ -90,7 +99,7 @@ const edit = [
     'replicationcontrollers replicationcontrollers/scale serviceaccounts services services/proxy persistentvolumeclaims configmaps secrets'
   ),
   rule('create', 'core', 'serviceaccounts/token'),
-  rule('write', 'core', 'events'),
+  ...onEvents('write'),
   rule(
     'write',
     'apps',
@@ -121,7 +130,7 @@ const view = [
     'limitranges resourcequotas bindings pods/status resourcequotas/status namespaces/status replicationcontrollers/status pods/log'
   ),
   rule('read', 'core', 'namespaces'),
-  rule('read', 'core', 'events'),
+  ...onEvents('read'),
   rule('read', 'discovery.k8s.io', 'endpointslices'),
   rule(
     'read',
@@ -149,7 +158,7 @@ const admin = [
  * Roles that gather the rules of all that bear their label: what they have at the start, in the order in which the aggregation controller would
  * write it. Each is gathered by the one that is named.
  */
-export const aggregatedRows: Readonly<Record<string, { readonly rules: readonly PolicyRule[]; readonly gatheredBy?: string }>> = {
+export const aggregatedRows: Readonly<Record<string, { readonly rules: readonly RuleRow[]; readonly gatheredBy?: string }>> = {
   view: { rules: view, gatheredBy: 'edit' },
   edit: { rules: [...edit, ...view], gatheredBy: 'admin' },
   admin: { rules: [...edit, ...view, ...admin] }
@@ -160,6 +169,8 @@ export const clusterRoleRows: RoleRows = {
   'system:discovery': [paths('get', `${health} /version /version/ /openapi /openapi/* /api /api/* /apis /apis/*`)],
   'system:monitoring': [
     paths('get', `/metrics /metrics/slis ${health} /livez/* /readyz/* /healthz/*`),
+    ...when('ComponentFlagz', paths('get', '/flagz')),
+    ...when('ComponentStatusz', paths('get', '/statusz')),
     rule('get', 'core', 'nodes/metrics')
   ],
   'system:basic-user': [
@@ -214,6 +225,7 @@ export const clusterRoleRows: RoleRows = {
     rule('list watch', 'networking.k8s.io', 'servicecidrs'),
     rule('list watch', 'discovery.k8s.io', 'endpointslices')
   ],
+  'system:cluster-trust-bundle-discovery': when('ClusterTrustBundle', rule('read', certificates, 'clustertrustbundles')),
   'system:kube-scheduler': scheduler
 }
 
@@ -226,13 +238,11 @@ export const roleRows: RoleRows = {
   'kube-system/system:controller:cloud-provider': [rule('create read', 'core', 'configmaps')],
   'kube-system/system:controller:token-cleaner': [rule('read delete', 'core', 'secrets'), events],
   'kube-system/system::leader-locking-kube-controller-manager': [
-    rule('watch', 'core', 'configmaps'),
-    rule('get update', 'core', 'configmaps', 'kube-controller-manager'),
+    ...before('1.35', rule('watch', 'core', 'configmaps'), rule('get update', 'core', 'configmaps', 'kube-controller-manager')),
     ...electing
   ],
   'kube-system/system::leader-locking-kube-scheduler': [
-    rule('watch', 'core', 'configmaps'),
-    rule('get update', 'core', 'configmaps', 'kube-scheduler'),
+    ...before('1.35', rule('watch', 'core', 'configmaps'), rule('get update', 'core', 'configmaps', 'kube-scheduler')),
     ...electing
   ],
   'kube-public/system:controller:bootstrap-signer': [

@@ -6,6 +6,7 @@
 // Until the store has the default roles they count as this program has them, so that no component waits for them at the start of a cluster.
 
 import { addTo } from '../../../../runtime/std/index.js'
+import type { Gates } from '../../../gates/index.js'
 import {
   type Binding,
   type ClusterRole,
@@ -70,7 +71,10 @@ export class RoleIndex {
   readonly #known = new Map<Kind, number>()
   readonly #changed = new Set<Kind>(followed)
 
-  constructor(cache: WatchCache) {
+  readonly #gates: Gates | undefined
+
+  constructor(cache: WatchCache, gates?: Gates) {
+    this.#gates = gates
     this.#cache = cache
     for (const kind of followed) cache.follow(kind, () => this.#changed.add(kind))
   }
@@ -115,7 +119,7 @@ export class RoleIndex {
   }
 
   #addDefaults(): void {
-    const { clusterRoles, roles, clusterRoleBindings, roleBindings } = defaultPolicy()
+    const { clusterRoles, roles, clusterRoleBindings, roleBindings } = defaultPolicy(this.#gates)
     for (const object of [...clusterRoles, ...roles]) this.#set(clusterRoleKind, nameOf(object), object)
     for (const object of [...clusterRoleBindings, ...roleBindings]) this.#set(clusterRoleBindingKind, nameOf(object), object)
   }

@@ -1,8 +1,19 @@
 // Role rows: how the default roles are written down: one row a rule, each list as words.
 
+import type { Feature, Gates } from '../../../gates/index.js'
 import type { PolicyRule } from '../../../kinds/index.js'
 
-export type RoleRows = Readonly<Record<string, readonly PolicyRule[]>>
+/** A rule, and the feature that a cluster must have, or lack, for its role to contain it. */
+export type RuleRow = PolicyRule & { readonly gate?: Feature; readonly unless?: Feature }
+export type RoleRows = Readonly<Record<string, readonly RuleRow[]>>
+
+export const when = (gate: Feature, ...rules: PolicyRule[]): RuleRow[] => rules.map(one => ({ ...one, gate }))
+export const before = (unless: Feature, ...rules: PolicyRule[]): RuleRow[] => rules.map(one => ({ ...one, unless }))
+
+export const rulesWith = (gates: Gates, rows: readonly RuleRow[]): PolicyRule[] =>
+  rows.flatMap(({ gate, unless, ...one }) =>
+    (gate === undefined || gates.has(gate)) && (unless === undefined || !gates.has(unless)) ? one : []
+  )
 
 const sets: Readonly<Record<string, readonly string[]>> = {
   read: ['get', 'list', 'watch'],
