@@ -23,7 +23,7 @@ import {
   type ServerTimer,
   type ServiceRanges
 } from '../lib/kubernetes/apiserver/index.js'
-import { type GateChoice, gatesOf } from '../lib/kubernetes/gates/index.js'
+import { type GateChoice, gatesOf, resourceOf, versionOf } from '../lib/kubernetes/gates/index.js'
 import { kindsWith } from '../lib/kubernetes/kinds/index.js'
 import { type Actor, ask, type Flow, machineOf, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
@@ -161,7 +161,9 @@ function* storesPlaced(supervisor: Ref<SupervisorProtocol>): Flow<readonly Store
 
 function* start(ctx: ServerContext, server: ApiServer, args: ApiserverArgs): Flow<void> {
   // Schemas first: a request that came before them would be let through unchecked.
-  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: 'schemas.json' })
+  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', {
+    name: resourceOf(versionOf(server.parts.gates), 'schemas.json')
+  })
   if (!file.ok) return ctx.stop(`no schemas: ${file.error.detail}`)
   server.useSchemas(file.value)
   const endpoint = args.listen === undefined ? undefined : yield* listen(ctx, args.listen, args.settings?.proxies?.caPem)

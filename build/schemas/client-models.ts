@@ -1,7 +1,6 @@
 // Client models: what the JavaScript client's generated classes know of upstream's OpenAPI, read as text.
 //
-// From the declaration come descriptions and which properties are required; from the implementation the JSON names, types and formats.
-// The generator of those classes loses the description of a property whose type is another model, and all `x-kubernetes-*`.
+// Only their descriptions are read. The generator of those classes loses that of a property whose type is another model.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,14 +10,8 @@ export const clientPackage = '@kubernetes/client-node'
 
 export interface ClientModel {
   readonly description: string
-  readonly properties: ReadonlyMap<string, ClientProperty>
-}
-
-export interface ClientProperty {
-  readonly type: string
-  readonly format: string
-  readonly required: boolean
-  readonly description: string
+  /** Of its properties, by JSON name. */
+  readonly descriptions: ReadonlyMap<string, string>
 }
 
 /** Models by class name: `V1Pod`. */
@@ -39,21 +32,14 @@ function readModel(name: string, code: string, declaration: string): ClientModel
   const attributes = /attributeTypeMap = (\[[\s\S]*?\n\]|\[\]);/.exec(code)?.[1]
   const start = declaration.indexOf('export declare class')
   if (attributes === undefined || start < 0) throw new Error(`client models: cannot read ${name}`)
-  const declared = new Map<string, { required: boolean; description: string }>()
-  for (const [, comment, property, optional] of declaration.slice(start).matchAll(propertyPattern)) {
-    declared.set(property as string, { required: optional !== '?', description: unescapeComment(comment ?? '') })
-  }
-  const properties = new Map<string, ClientProperty>()
-  for (const attribute of JSON.parse(attributes) as { name: string; baseName: string; type: string; format: string }[]) {
-    const facts = declared.get(attribute.name)
-    if (!facts) throw new Error(`client models: ${name} does not declare ${attribute.name}`)
-    properties.set(attribute.baseName, { type: attribute.type, format: attribute.format, ...facts })
-  }
+  const declared = new Map([...declaration.slice(start).matchAll(propertyPattern)].map(([, comment, property]) => [property, comment]))
+  const properties = JSON.parse(attributes) as { name: string; baseName: string }[]
+  const descriptions = new Map(properties.map(one => [one.baseName, unescapeComment(declared.get(one.name) ?? '')]))
   const comment = /\/\*\*\s*\n\s*\* ([^\n]*)\n\s*\*\/\s*$/.exec(declaration.slice(0, start))?.[1]
-  return { description: unescapeComment(comment ?? ''), properties }
+  return { description: unescapeComment(comment ?? ''), descriptions }
 }
 
-const propertyPattern = /(?:\/\*\*\s*\n\s*\* ([^\n]*)\n\s*\*\/\s*\n\s*)?'([^']+)'(\??):/g
+const propertyPattern = /(?:\/\*\*\s*\n\s*\* ([^\n]*)\n\s*\*\/\s*\n\s*)?'([^']+)'\??:/g
 
 /** The text of a comment in generated code, which escapes HTML first and quotes second. */
 export function unescapeComment(text: string): string {

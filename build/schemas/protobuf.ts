@@ -5,8 +5,9 @@
 // a list of strings, `m:<model>`; `B:`, `A:`, `P:` and a model: it, or a boolean, a list of it, a list of strings; before it `[]` for a list,
 // `{}` for a map of strings to it. Presence: 0, it is written if it is there; 1, always, and JSON leaves out the zero value; 2, always.
 
-import type { GoField, GoStruct, GoType } from './go-types.js'
-import { modelName } from './models.js'
+import type { Schema } from '../../lib/kubernetes/object/index.js'
+import { type ApiTypes, typeName } from './api-table.js'
+import { isNullable, typeSchema } from './models.js'
 
 export type WireField = readonly [number: number, json: string, type: string, presence: 0 | 1 | 2]
 
@@ -26,59 +27,33 @@ const ownForms: Readonly<Record<string, string>> = {
 }
 
 /** The messages reached from the models named. */
-export function buildMessages(structs: ReadonlyMap<string, GoStruct>, roots: Iterable<string>): Record<string, WireField[]> {
-  const byModel = new Map([...structs].map(([goName, struct]) => [modelName(goName), struct]))
+export function buildMessages(types: ApiTypes, roots: Iterable<string>): Record<string, WireField[]> {
   const messages: Record<string, WireField[]> = {}
   const visit = (model: string): void => {
-    const struct = byModel.get(model)
+    const struct = types.get(typeName(model))
     if (struct === undefined || messages[model] !== undefined) return
     const fields: WireField[] = []
     messages[model] = fields
-    for (const field of struct.fields) {
-      const number = Number(field.tags.protobuf?.split(',')[1])
-      if (!Number.isInteger(number)) continue
-      const type = wireType(field.type)
-      fields.push([number, field.json, type, presenceOf(field)])
-      const at = type.indexOf(':')
-      if (at >= 0) visit(type.slice(at + 1))
+    for (const [json, { number, type = '', omitempty }] of struct.fields) {
+      if (number === undefined) continue
+      const schema = typeSchema(type, types)
+      const wire = wireType(schema)
+      const presence = isNullable(type, types) ? 0 : omitempty !== undefined && schema.ref === undefined ? 1 : 2
+      fields.push([Number(number), json.startsWith('+') ? '' : json, wire, presence])
+      if (wire.includes(':')) visit(wire.slice(wire.indexOf(':') + 1))
     }
   }
   for (const root of roots) visit(root)
   return messages
 }
 
-const optional: ReadonlySet<GoType['kind']> = new Set(['pointer', 'slice', 'map'])
+const scalars: Readonly<Record<string, string>> = { string: 's', boolean: 'b', number: 'd', integer: 'i' }
 
-function presenceOf({ type, omitEmpty }: GoField): 0 | 1 | 2 {
-  if (optional.has(type.kind)) return 0
-  return omitEmpty && type.kind !== 'struct' ? 1 : 2
-}
-
-function wireType(type: GoType): string {
-  switch (type.kind) {
-    case 'pointer':
-      return wireType(type.elem)
-    case 'slice':
-      if (type.elem.kind === 'uint8') return 'y'
-      // Strings under a name of their own (Verbs, ExtraValue) are a message of their own.
-      return type.elem.kind === 'string' && !type.text.startsWith('[]') ? 'l' : `[]${wireType(type.elem)}`
-    case 'map':
-      return `{}${wireType(type.elem)}`
-    case 'struct': {
-      const model = modelName(type.struct)
-      if (model === `${meta}Duration`) throw new Error('protobuf: no wire form of a Duration')
-      return ownForms[model] ?? `m:${model}`
-    }
-    case 'string':
-      return 's'
-    case 'bool':
-      return 'b'
-    case 'float64':
-      return 'd'
-    case 'interface':
-    case 'other':
-      throw new Error(`protobuf: no wire form of ${type.text}`)
-    default:
-      return 'i'
-  }
+function wireType({ type = 'object', format, ref, items, additionalProperties, goType }: Schema): string {
+  // Strings under a name of their own (Verbs, ExtraValue) are a message of their own.
+  if (items !== undefined) return items.type === 'string' && goType !== undefined ? 'l' : `[]${wireType(items)}`
+  if (additionalProperties !== undefined) return `{}${wireType(additionalProperties)}`
+  if (ref !== undefined && ref !== `${meta}Duration`) return ownForms[ref] ?? `m:${ref}`
+  if (scalars[type] === undefined) throw new Error(`protobuf: no wire form of ${ref ?? goType}`)
+  return format === 'byte' ? 'y' : scalars[type]
 }

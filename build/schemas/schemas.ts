@@ -11,10 +11,11 @@ import { metaModels } from './served.js'
 export function buildSchemas(models: Models, kinds: readonly KindNames[]): Record<string, Schema> {
   const schemas: Record<string, Schema> = {}
   for (const model of closure(models, rootsOf(models, kinds))) schemas[model.name] = model.schema
-  return schemas
+  // Only documents name the values of an enum. What a server refuses is decided by the rules of each kind.
+  return JSON.parse(JSON.stringify(schemas, (key, value) => (key === 'enum' && Array.isArray(value) ? undefined : value)))
 }
 
-/** Kinds that are only ever created (reviews, bindings) have no lists. */
+/** A version may lack a kind. Kinds that are only ever created (reviews, bindings) have no lists. */
 export function rootsOf(models: Models, kinds: readonly KindNames[]): string[] {
   const lists = kinds.map(({ schemaName }) => `${schemaName}List`).filter(name => models.byName.has(name))
   return [...kinds.map(({ schemaName }) => schemaName).filter(name => models.byName.has(name)), ...lists, ...metaModels]

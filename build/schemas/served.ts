@@ -1,7 +1,8 @@
 // Served kinds: schemas are generated for every kind that has a name (lib/kubernetes/names); the OpenAPI documents say what the server
 // serves, and no more.
 
-import { kinds } from '../../lib/kubernetes/kinds/index.js'
+import { gatesOf, type KubernetesVersion } from '../../lib/kubernetes/gates/index.js'
+import { type Kind, kindsWith } from '../../lib/kubernetes/kinds/index.js'
 import { bodies, type KindNames, names } from '../../lib/kubernetes/names/index.js'
 
 export const namedKinds: readonly KindNames[] = [...Object.values(names), ...Object.values(bodies)]
@@ -17,9 +18,13 @@ const questions = [
   names.tokenReviews
 ]
 
-const served = new Set([...kinds, ...questions, ...Object.values(bodies)].map(({ schemaName }) => schemaName))
+/** What a cluster of this version serves by default. */
+export const servedKinds = (kubernetesVersion: KubernetesVersion): readonly Kind[] => kindsWith(gatesOf({ kubernetesVersion }))
 
-export const publishedKinds = namedKinds.filter(({ schemaName }) => served.has(schemaName))
+export function publishedKinds(version: KubernetesVersion): readonly KindNames[] {
+  const served = new Set([...servedKinds(version), ...questions, ...Object.values(bodies)].map(({ schemaName }) => schemaName))
+  return namedKinds.filter(({ schemaName }) => served.has(schemaName))
+}
 
 /** Kinds of the machinery itself, whatever the group: models by name. */
 export const metaModels: readonly string[] = [

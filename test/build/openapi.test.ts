@@ -1,30 +1,26 @@
 import { execFile } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { deflateRawSync, gunzipSync } from 'node:zlib'
+import { deflateRawSync } from 'node:zlib'
 import t from 'tap'
 import { helmPath, kubectlPath } from '../../build/kubectl-layer.js'
-import { readGoTypes } from '../../build/schemas/go-types.js'
 import { publishedKinds } from '../../build/schemas/served.js'
 import { readMember } from '../../build/zip.js'
+import { readResource } from '../../lib/io/resources/node/port.js'
+import { kubernetesVersions, resourceOf } from '../../lib/kubernetes/gates/index.js'
 import { OpenApiEncoder } from '../../lib/kubernetes/openapi/index.js'
 
 type Document = any
 
-const resources = new URL('../../resources/', import.meta.url)
-const read = (name: string): Document => {
-  const isPlain = existsSync(new URL(name, resources))
-  const bytes = readFileSync(new URL(isPlain ? name : `${name}.gz`, resources))
-  return JSON.parse(String(isPlain ? bytes : gunzipSync(bytes)))
-}
+const read = (name: string): Document => JSON.parse(new TextDecoder().decode(readResource(name)))
 const index: { paths: Record<string, { serverRelativeURL: string }> } = read('openapi/index.json')
 
 t.test('the index names a document for each group version, by the hash of its content', async t => {
   const expected = new Set(
-    publishedKinds
+    publishedKinds('1.34')
       .filter(({ plural }) => plural !== '')
       .map(({ group, version }) => (group === '' ? `api/${version}` : `apis/${group}/${version}`))
   )
@@ -36,8 +32,9 @@ t.test('the index names a document for each group version, by the hash of its co
 })
 
 t.test('every reference of every document leads somewhere', async t => {
-  for (const name of [...Object.keys(index.paths).map(path => `v3/${path}`), 'v2']) {
-    const document = read(`openapi/${name}.json`)
+  const names = Object.keys(index.paths).map(path => `openapi/v3/${path}.json`)
+  for (const name of [...names, ...kubernetesVersions.map(version => resourceOf(version, 'openapi/v2.json'))]) {
+    const document = read(name)
     const known = new Set(Object.keys(document.definitions ?? document.components.schemas))
     const references = [...JSON.stringify(document).matchAll(/"\$ref":"#\/(?:definitions|components\/schemas)\/([^"]+)"/g)]
     t.ok(references.length > 10, name)
@@ -241,7 +238,6 @@ t.test('what is no archive, no executable or damaged is refused', async t => {
   const damaged = archiveOf('a', 'text')
   damaged.writeUInt32LE(0, damaged.length - 22 - 47 + 16)
   t.throws(() => readMember(damaged, 'a'), /checksum/)
-  t.throws(() => readGoTypes(Buffer.alloc(100), () => true), /not a 64-bit little-endian ELF/)
 })
 
 const container = { name: 'web', image: 'nginx:1' }

@@ -1,4 +1,4 @@
-// Compare: what a real control plane 1.34 and kabuki make of the same requests. It found more than any suite did.
+// Compare: what a real control plane and kabuki make of the same requests. It found more than any suite did.
 //
 //     npm run compare                                  everything, on servers that it starts: the real ones from the PATH
 //     npm run compare -- --only drawn,job              `drawn`, `fields`, `rollouts`, `requests`, `controllers`, or stories by name

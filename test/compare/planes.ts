@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url'
 import { freePort } from '../../lib/cluster/free-port.js'
 import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/certificates.js'
 import { onBoth, type Pair, Server } from './server.js'
+import { version } from './version.js'
 
 const kabuki = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 const programs = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler']
@@ -25,8 +26,9 @@ export function requirePrograms(): void {
   const advice = 'conda-forge has Kubernetes 1.34 as kubernetes-server, and Debian has etcd-server'
   if (missing.length > 0) throw new Error(`not on the PATH: ${missing.join(', ')}\n${advice}`)
   for (const name of programs.slice(1)) {
-    const version = execFileSync(name, ['--version'], { encoding: 'utf8' }).trim()
-    if (!version.includes('v1.34.')) throw new Error(`${name} on the PATH is ${version}, not 1.34\n${advice}`)
+    const found = execFileSync(name, ['--version'], { encoding: 'utf8' }).trim()
+    if (!found.includes(`v${version}.`))
+      throw new Error(`${name} on the PATH is ${found}, not ${version}: set KABUKI_KUBERNETES_VERSION\n${advice}`)
   }
 }
 

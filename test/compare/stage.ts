@@ -3,9 +3,10 @@
 // A path is written in full, or from the resource on: `pods/a/status` is in the story's namespace, `nodes/a` in none.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Kind, kinds } from '../../lib/kubernetes/kinds/index.js'
+import type { Kind } from '../../lib/kubernetes/kinds/index.js'
 import type { Report } from './report.js'
 import { type Answer, onBoth, type Pair, type Request, type Server, type WatchEvent } from './server.js'
+import { kinds } from './version.js'
 
 export interface Story<S = Stage> {
   /** Also the name of its namespace. */

@@ -365,7 +365,8 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/simulation/node': {
     imports: [
       ...of('runtime', 'actor threads'),
-      ...of('kubernetes', 'health client controllers'),
+      ...of('kubernetes', 'gates health client controllers'),
+      'lib/io/resources/node',
       'lib/faults/sim',
       ...of('proof', 'probe chaos experiment'),
       'lib/system',
@@ -466,6 +467,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   build: {
     imports: [
+      'lib/io/resources/node',
       ...of('runtime', 'protobuf threads'),
       ...api,
       ...of('kubernetes', 'openapi controllers'),
@@ -581,7 +583,6 @@ export const bannedNouns: readonly string[] = [
 export const bannedNounExceptions: readonly { readonly name: string; readonly reason: string }[] = [
   { name: 'controller-manager', reason: 'kube-controller-manager' },
   { name: 'cert-manager', reason: 'the project of that name' },
-  { name: 'go-types', reason: 'the types of Go, which it reads' },
   { name: 'list-types', reason: 'upstream’s x-kubernetes-list-type' }
 ]
 

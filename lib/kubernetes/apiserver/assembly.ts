@@ -58,7 +58,7 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   const authentication: Authenticating = { ...reader, signingKey, issuers: options.issuers ?? [issuerDefault], listedTokens, isShared }
   const authenticator = new RequestAuthenticator(ctx, settings)
   const authorizers = authorizersOf(ctx, options)
-  const authorization: Authorizing = { authorizers, roles: new RoleIndex(cache), relations: new PodRelations(cache) }
+  const authorization: Authorizing = { authorizers, roles: new RoleIndex(cache, gates), relations: new PodRelations(cache) }
   const audit = settings.audit && new AuditLog(ctx, settings.audit)
   const flowControl = new FlowControl(reader)
 
@@ -95,5 +95,5 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   }
 
   const forFilters = { authenticator, authentication, authorization, audit, flowControl, metrics, aggregation, registry, virtual, paths }
-  return { ...forFilters, ctx, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins, expiry }
+  return { ...forFilters, ctx, gates, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins, expiry }
 }

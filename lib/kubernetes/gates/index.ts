@@ -10,5 +10,6 @@ export {
   latestVersion,
   minorOf,
   parseVersion,
+  resourceOf,
   versionVariable
 } from './versions.js'

@@ -24,3 +24,6 @@ export function parseVersion(given: unknown): KubernetesVersion {
     `kabuki has no Kubernetes ${JSON.stringify(String(given).slice(0, 40))}: choose ${kubernetesVersions.join(', ')} or latest`
   )
 }
+
+/** Returns the name of a generated resource, such as `schemas.json`, for a version. */
+export const resourceOf = (version: KubernetesVersion, name: string): string => (version === defaultVersion ? name : `${version}/${name}`)

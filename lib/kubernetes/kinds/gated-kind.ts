@@ -1,6 +1,8 @@
 // Gated kind: a kind as one cluster serves it. Each of its functions gets that cluster's gates as its last argument.
 
 import type { Gates } from '../gates/index.js'
+import type { KindNames } from '../names/index.js'
+import type { ApiObject } from '../object/index.js'
 import type { Kind, Part } from './kind.js'
 
 export function withGates(defined: Kind, gates: Gates): Kind {
@@ -30,3 +32,9 @@ const partWith = (part: Part, gates: Gates): Part => ({
   prepare: (object, old) => part.prepare(object, old, gates),
   validate: (object, old) => part.validate?.(object, old, gates) ?? []
 })
+
+/** Serves a kind under a later version that has the same fields. Its objects stay stored as they were, so an upgrade need not rewrite them. */
+export function graduated<T extends ApiObject>(stored: Kind<T>, names: KindNames): Partial<Kind<T>> {
+  const as = (version: string) => (object: ApiObject) => ({ ...object, apiVersion: `${names.group}/${version}` }) as T
+  return { ...names, viewOf: { kind: stored as Kind, toStored: as(stored.version), fromStored: as(names.version) } }
+}

@@ -63,8 +63,12 @@ export const names = {
   serviceAccounts: within('v1', 'ServiceAccount', 'serviceaccounts', { shortNames: ['sa'] }),
   services: within('v1', 'Service', 'services', { shortNames: ['svc'], categories: all, storedUnder: 'services/specs' }),
 
-  mutatingAdmissionPolicies: cluster(admissionBeta, 'MutatingAdmissionPolicy', 'mutatingadmissionpolicies', { categories: extensions }),
-  mutatingAdmissionPolicyBindings: cluster(admissionBeta, 'MutatingAdmissionPolicyBinding', 'mutatingadmissionpolicybindings', {
+  mutatingAdmissionPolicies: cluster(admission, 'MutatingAdmissionPolicy', 'mutatingadmissionpolicies', { categories: extensions }),
+  mutatingAdmissionPolicyBindings: cluster(admission, 'MutatingAdmissionPolicyBinding', 'mutatingadmissionpolicybindings', {
+    categories: extensions
+  }),
+  mutatingAdmissionPoliciesBeta: cluster(admissionBeta, 'MutatingAdmissionPolicy', 'mutatingadmissionpolicies', { categories: extensions }),
+  mutatingAdmissionPolicyBindingsBeta: cluster(admissionBeta, 'MutatingAdmissionPolicyBinding', 'mutatingadmissionpolicybindings', {
     categories: extensions
   }),
   mutatingWebhookConfigurations: cluster(admission, 'MutatingWebhookConfiguration', 'mutatingwebhookconfigurations', {

@@ -12,6 +12,7 @@ import { buildSwagger } from './version-2.js'
 import { buildDocuments } from './version-3.js'
 
 export interface Machinery {
+  readonly version: string
   /** Of the kind that is the pattern. */
   readonly operations: readonly Operation[]
   readonly models: readonly Model[]
@@ -40,6 +41,7 @@ export function machineryOf(models: Models, operations: readonly Operation[]): M
   const kept = closure(models, [...roots, scale.schemaName])
   const names = new Set(kept.map(({ name }) => name))
   return {
+    version: models.version,
     operations: operations.filter(({ path }) => path.startsWith(group) && path.split('/').includes(plural)),
     models: kept,
     classes: Object.fromEntries([...models.nameOfClass].filter(([, name]) => names.has(name)))
@@ -63,10 +65,11 @@ export function partOfKind(machinery: Machinery, kind: CustomKind): Part {
 function described(machinery: Machinery, kinds: readonly CustomKind[]): Parameters<typeof buildDocuments> {
   const own = kinds.flatMap(kind => modelsOf(kind, machinery))
   const models: Models = {
+    version: machinery.version,
     byName: new Map([...machinery.models, ...own].map(model => [model.name, model])),
     nameOfClass: new Map([...Object.entries(machinery.classes), ...own.map(({ name }) => [name, name] as const)])
   }
-  const operations = kinds.flatMap(kind => operationsOf(kind, machinery))
+  const operations = kinds.flatMap(kind => operationsLike(kind, machinery)).map(operation => ({ ...operation, patchTypes: ownPatchTypes }))
   return [models, serve(operations, [...kinds, scale], models), kinds]
 }
 
@@ -82,10 +85,9 @@ function modelsOf(
     required: ['items'],
     properties: { apiVersion: text, items: { type: 'array', items: { ref: schemaName } }, kind: text, metadata: { ref: listMeta } }
   }
-  const common = { zeros: {}, hasKind: true }
   return [
     {
-      ...common,
+      zeros: {},
       name: schemaName,
       description: '',
       schema: schema ?? {},
@@ -93,7 +95,7 @@ function modelsOf(
       ...(openApi === undefined ? {} : { document: openApi })
     },
     {
-      ...common,
+      zeros: {},
       name: `${schemaName}List`,
       description: `${listKind} is a list of ${kind}`,
       schema: list,
@@ -102,7 +104,8 @@ function modelsOf(
   ]
 }
 
-function operationsOf(kind: CustomKind, { operations }: Machinery): Operation[] {
+/** Returns the operations of the pattern under the names of a kind. */
+export function operationsLike(kind: Omit<CustomKind, 'schema' | 'openApi'>, { operations }: Machinery): Operation[] {
   const { group: own, version, kind: name, plural: resource, namespaced, subresources, schemaName } = kind
   const classOf = (type: string): string => type.replace(/^V1Deployment(?=List$|$)/, schemaName)
   return operations.flatMap(operation => {
@@ -119,7 +122,6 @@ function operationsOf(kind: CustomKind, { operations }: Machinery): Operation[] 
       pathParameters: operation.pathParameters
         .filter(parameter => namespaced || parameter.name !== 'namespace')
         .map(parameter => ({ ...parameter, description: parameter.description.replace(kindName, name) })),
-      ...(operation.method === 'patch' ? { patchTypes: ownPatchTypes } : {}),
       ...(operation.body === undefined ? {} : { body: classOf(operation.body) }),
       answers: Object.fromEntries(Object.entries(operation.answers).map(([status, type]) => [status, classOf(type)]))
     }

@@ -1,7 +1,6 @@
 // OpenAPI: what the documents of version 2 and 3 have in common: which operations are served, on which kind, and how a model reads.
 
 import type { Schema } from '../object/index.js'
-import { enumOf } from './enums.js'
 import type { DocumentedKind, Json, Model, Models } from './model.js'
 import type { Operation } from './operation.js'
 
@@ -27,7 +26,7 @@ export const patchTypes = [
   'application/apply-patch+yaml'
 ] as const
 
-export const info = { title: 'Kubernetes', version: 'v1.34.0' } as const
+export const infoOf = ({ version }: Models): Json => ({ title: 'Kubernetes', version: `v${version}.0` })
 
 /** The subset of operations whose resource is among the kinds served. */
 export function serve(operations: readonly Operation[], kinds: readonly DocumentedKind[], models: Models): ServedOperation[] {
@@ -164,10 +163,9 @@ export function modelDocument(model: Model, models: Models, dialect: Dialect, gv
 function schemaDocument(schema: Schema, dialect: Dialect): Json {
   if (schema.ref !== undefined) return { ...dialect.reference(schema.ref), ...extensions(schema) }
   const own = dialect.ownForm(schema)
-  const values = enumOf(schema.goType)
   return {
     ...(own ?? { ...(schema.type ? { type: schema.type } : {}), ...(schema.format ? { format: schema.format } : {}) }),
-    ...(values === undefined ? {} : { enum: values }),
+    ...(schema.enum ? { enum: schema.enum } : {}),
     ...(schema.required ? { required: schema.required } : {}),
     ...(schema.items ? { items: elementDocument(schema.items, dialect) } : {}),
     ...(schema.additionalProperties ? { additionalProperties: elementDocument(schema.additionalProperties, dialect) } : {}),

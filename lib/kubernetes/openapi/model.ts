@@ -14,16 +14,15 @@ export interface Model {
   readonly schema: Schema
   /** Descriptions of properties; a property that is absent here has none of its own. */
   readonly descriptions: Readonly<Record<string, string>>
-  /** Zero values that upstream's OpenAPI states as defaults: of fields that are always written. */
+  /** What upstream's OpenAPI states as defaults. Most are the zero values of fields that are always written. */
   readonly zeros: Readonly<Record<string, unknown>>
-  /** An object of the API: has apiVersion and kind. */
-  readonly hasKind: boolean
-  readonly clientClass?: string
   /** How version 3 states it, if somebody else has written that: its own properties are taken from there. */
   readonly document?: Json
 }
 
 export interface Models {
+  /** Of Kubernetes: `1.34`. */
+  readonly version: string
   readonly byName: ReadonlyMap<string, Model>
   readonly nameOfClass: ReadonlyMap<string, string>
 }

@@ -3,7 +3,7 @@
 import {
   type Dialect,
   groupVersionKinds,
-  info,
+  infoOf,
   modelDocument,
   modelsOfOperation,
   operationIdOf,
@@ -31,7 +31,7 @@ export function buildSwagger(models: Models, operations: readonly ServedOperatio
   const securityDefinitions = {
     BearerToken: { description: 'Bearer Token authentication', in: 'header', name: 'authorization', type: 'apiKey' }
   }
-  return { swagger: '2.0', info, paths, definitions, securityDefinitions, security: [{ BearerToken: [] }] }
+  return { swagger: '2.0', info: infoOf(models), paths, definitions, securityDefinitions, security: [{ BearerToken: [] }] }
 }
 
 function pathItem(operation: ServedOperation): Record<string, unknown> {

@@ -6,7 +6,7 @@ import {
   type Dialect,
   type GroupVersionKind,
   groupVersionKinds,
-  info,
+  infoOf,
   modelDocument,
   modelsOfOperation,
   operationIdOf,
@@ -67,7 +67,7 @@ function buildDocument(
   const securitySchemes = {
     BearerToken: { description: 'Bearer Token authentication', in: 'header', name: 'authorization', type: 'apiKey' }
   }
-  return { openapi: '3.0.0', info, paths, components: { schemas, securitySchemes } }
+  return { openapi: '3.0.0', info: infoOf(models), paths, components: { schemas, securitySchemes } }
 }
 
 function pathItem(operation: ServedOperation): Record<string, unknown> {

@@ -2,11 +2,13 @@
 //
 // The same plan and the same roster as `kabuki up`; what is generated at build time is read here, once a thread.
 
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { find, loadAll } from '../../../actors/roster.js'
 import type { SimulatedCast } from '../../faults/sim/index.js'
+import { readResource } from '../../io/resources/node/port.js'
 import { controllersOf } from '../../kubernetes/controllers/index.js'
+import { kubernetesVersions, resourceOf } from '../../kubernetes/gates/index.js'
 import { defaultShape, plan, simulatedGround } from '../../plan/index.js'
 import { type ClusterCast, perform, type RunListener, type SeedAnswer, type SeedOrder } from '../../proof/chaos/index.js'
 import { schemasUrl } from './modules.js'
@@ -21,7 +23,9 @@ export const cast: ClusterCast & Omit<SimulatedCast, 'machines'> = {
   supervisor: find('supervisor'),
   wireCopy,
   plan: shape => plan({ ...defaultShape, ...shape }, simulatedGround).machines,
-  resources: new Map([['schemas.json', new Uint8Array(readFileSync(schemasUrl))]])
+  resources: new Map(
+    kubernetesVersions.map(version => resourceOf(version, 'schemas.json')).map(name => [name, new Uint8Array(readResource(name))])
+  )
 }
 
 export const runSeed = (seed: number, order: SeedOrder, listener?: RunListener): SeedAnswer =>

@@ -1,7 +1,7 @@
 // Field: one place in the schema of a kind, and how to read and replace the value there.
 
 import type { Schema } from '../../../lib/kubernetes/object/index.js'
-import { models } from '../../kubernetes/kinds/drawn.js'
+import { models } from '../version.js'
 
 /** A number is the index of a list item. */
 export type Path = readonly (string | number)[]

@@ -3,7 +3,6 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
 import { isMap, type Schema } from '../../../lib/kubernetes/object/index.js'
-import { enumOf } from '../../../lib/kubernetes/openapi/enums.js'
 import { childOf, keyOf, modelOf, type Path, resolved, valueAt } from './field.js'
 
 const examples: Record<string, object[]> = parse(readFileSync('test/compare/fields/examples.yaml', 'utf8'))
@@ -22,8 +21,8 @@ const scalars: Record<string, readonly [unknown, unknown]> = {
 }
 
 function choicesOf(given: Schema): readonly unknown[] | undefined {
-  const { goType, format = '', type = '' } = resolved(given)
-  return enumOf(goType)?.filter(Boolean) ?? scalars[format] ?? scalars[type]
+  const { enum: values, format = '', type = '' } = resolved(given)
+  return values?.filter(Boolean) ?? scalars[format] ?? scalars[type]
 }
 
 /** Builds a valid value that has the field at `path`. `given` is what an outer example says of it, and wins. */

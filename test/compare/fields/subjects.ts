@@ -1,8 +1,9 @@
 // Subjects: the kinds whose fields are compared, and the objects that their samples refer to.
 
-import { apiVersionOf, type Kind, kinds } from '../../../lib/kubernetes/kinds/index.js'
+import { apiVersionOf, type Kind } from '../../../lib/kubernetes/kinds/index.js'
 import type { Schema } from '../../../lib/kubernetes/object/index.js'
 import { collectionOf } from '../stage.js'
+import { kinds } from '../version.js'
 import type { Path } from './field.js'
 
 export interface Subject {

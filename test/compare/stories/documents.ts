@@ -1,7 +1,7 @@
 // Stories of what a new server has, and says of itself. They are played first.
 
-import { kinds } from '../../../lib/kubernetes/kinds/index.js'
 import { collectionOf, type Story } from '../stage.js'
+import { kinds } from '../version.js'
 
 const by = <T>(items: readonly T[] | undefined, nameOf: (item: T) => string, shown: (item: T) => unknown = item => item) =>
   Object.fromEntries((items ?? []).map(item => [`[${nameOf(item)}]`, shown(item)]))

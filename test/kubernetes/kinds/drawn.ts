@@ -3,12 +3,13 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'
-import type { KubernetesVersion } from '../../../lib/kubernetes/gates/index.js'
+import { readResource } from '../../../lib/io/resources/node/port.js'
+import { type KubernetesVersion, resourceOf } from '../../../lib/kubernetes/gates/index.js'
 import type { ApiObject, Schema } from '../../../lib/kubernetes/object/index.js'
 import { integerBelow, type Random } from '../../../lib/runtime/std/index.js'
 
-export const modelsOf = (_version: KubernetesVersion): Record<string, Schema> =>
-  JSON.parse(readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8'))
+export const modelsOf = (version: KubernetesVersion): Record<string, Schema> =>
+  JSON.parse(new TextDecoder().decode(readResource(resourceOf(version, 'schemas.json'))))
 export const models = modelsOf('1.34')
 
 const directory = 'test/kubernetes/kinds/rules'

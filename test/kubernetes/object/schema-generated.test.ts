@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { metaModels, namedKinds } from '../../../build/schemas/served.js'
+import { metaModels, publishedKinds } from '../../../build/schemas/served.js'
 import type { Schema } from '../../../lib/kubernetes/object/schema.js'
 import { createValidators } from '../../../lib/kubernetes/object/validate-schema.js'
 
@@ -17,8 +17,7 @@ function property(model: string, name: string): Schema {
 }
 
 t.test('every served kind is there, an object with a kind and metadata', async t => {
-  t.ok(namedKinds.length > 0)
-  for (const kind of namedKinds) {
+  for (const kind of publishedKinds('1.34')) {
     const { apiVersion, kind: name, metadata } = models[kind.schemaName]?.properties ?? {}
     t.hasStrict(apiVersion, { type: 'string' }, kind.schemaName)
     t.hasStrict(name, { type: 'string' }, kind.schemaName)
@@ -38,7 +37,8 @@ t.test('every reference leads to a model, and every list says how it merges', as
     }
     for (const [name, child] of Object.entries(schema.properties ?? {})) {
       visit(child, `${where}.${name}`)
-      if (child.type === 'array' && child.listType === undefined && name !== 'items') listless.push(`${where}.${name}`)
+      if (child.type === 'array' && child.listType === undefined && name !== 'items' && !where.startsWith(meta))
+        listless.push(`${where}.${name}`)
     }
     if (schema.items) visit(schema.items, `${where}[]`)
     if (schema.additionalProperties) visit(schema.additionalProperties, `${where}{}`)

@@ -3,9 +3,10 @@
 import { accessSync, existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { gunzipSync } from 'node:zlib'
+import { gunzipSync, gzipSync } from 'node:zlib'
 import { type PortFactory, portOf, refuse } from '../../../runtime/actor/index.js'
 import type { ResourcesProtocol } from '../index.js'
+import { unpack } from './pack.js'
 
 const named = /^[\w.-]+(\/[\w.-]+)*$/
 
@@ -24,9 +25,18 @@ function directory(): string {
   }
 }
 
+/** Only the two forms of one document are asked for compressed. */
+const compressed = new Map<string, Uint8Array>()
+
+/** A resource is a file, a compressed file, or a member of a pack. With `.gz` after its name it is returned compressed. */
 export function readResource(name: string, root = directory()): Uint8Array {
   const file = join(root, name)
-  return existsSync(file) ? readFileSync(file) : gunzipSync(readFileSync(`${file}.gz`))
+  if (existsSync(file)) return readFileSync(file)
+  if (existsSync(`${file}.gz`)) return gunzipSync(readFileSync(`${file}.gz`))
+  if (!name.endsWith('.gz')) return unpack(readFileSync(join(root, `${name.replace(/^[\d.]+\//, '')}.pack`)), name)
+  const bytes = compressed.get(name) ?? gzipSync(readResource(name.slice(0, -3), root), { level: 2 })
+  compressed.set(name, bytes)
+  return new Uint8Array(bytes)
 }
 
 export const resources = (): PortFactory => () => {
@@ -45,3 +55,5 @@ export const resources = (): PortFactory => () => {
     }
   })
 }
+
+export { pack } from './pack.js'

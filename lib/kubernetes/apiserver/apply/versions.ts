@@ -95,13 +95,14 @@ export class Versions {
     return yield* this.#as(withoutFields(whole, lost, [left], typed), first, this.#resource)
   }
 
-  /** A version that its definition lists but does not serve has no view of its own: it counts as the request's. */
+  /** A version that is stored or defined, but not served, has no view of its own: it counts as the request's. */
   #viewOf(apiVersion = ''): Resource | undefined {
     const { catalogue, definitions } = this.#scheme
     const own = this.#resource
     if (apiVersion === own.apiVersion) return own
     const view = catalogue.ofKind(apiVersion, own.kind.kind)
     if (view?.kind.group === own.kind.group) return view // As upstream, not between the two groups of Events.
+    if (apiVersion === `${own.kind.group}/${own.stored.version}`) return own
     return definitions.of(own.kind)?.versions.some(name => `${own.kind.group}/${name}` === apiVersion) ? own : undefined
   }
 

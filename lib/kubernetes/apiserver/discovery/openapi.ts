@@ -6,6 +6,7 @@
 
 import { resourcesPort } from '../../../io/resources/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { resourceOf, versionOf } from '../../gates/index.js'
 import type { Kind } from '../../kinds/index.js'
 import { errors, type Schema, writeJson } from '../../object/index.js'
 import {
@@ -21,7 +22,6 @@ import {
 } from '../../openapi/index.js'
 import { type Aggregating, documentOfRemote } from '../aggregation/forwarding.js'
 import type { Remote } from '../aggregation/remotes.js'
-import type { ServerContext } from '../context/context.js'
 import type { Reply } from '../request/call.js'
 import type { Pieces } from '../request/list-pieces.js'
 import { jsonType, type MediaType, parseAccept } from '../request/negotiation.js'
@@ -50,9 +50,9 @@ const formsOf: Readonly<Record<string, readonly Form[]>> = { v2: [json, protobuf
 
 /** `/openapi/v2`, `/openapi/v3`, `/openapi/v3/apis/apps/v1`: `parts` are those after `openapi`. */
 export function* answerOpenApi(aggregation: Aggregating, { accept, headers, query }: PathRequest, parts: readonly string[]): Flow<Reply> {
-  const { ctx, catalogue, remotes } = aggregation
+  const { catalogue, remotes } = aggregation
   const name = parts.join('/')
-  const hashes = yield* readJson<Record<string, string>>(ctx, 'hashes.json')
+  const hashes = yield* readJson<Record<string, string>>(aggregation, 'hashes.json')
   const custom = customDocumentsOf(catalogue)
   const others = [...remotes.all].flatMap(remote => (remote.isAvailable ? { remote, document: remotes.heard(remote).document } : []))
   const isWritten = custom.size + others.length > 0 && (name === 'v2' || name === 'v3' || custom.has(name.slice('v3/'.length)))
@@ -84,7 +84,7 @@ export function* answerOpenApi(aggregation: Aggregating, { accept, headers, quer
   if (isWritten) return { ...reply, body: yield* written(aggregation, name, form, custom, others) }
   // Large, and asked for seldom: read when needed, not kept.
   const file = name === 'v3' ? 'index.json' : `${name}.${form.extension}${compressed ? '.gz' : ''}`
-  return { ...reply, body: yield* read(ctx, file) }
+  return { ...reply, body: yield* read(aggregation, file) }
 }
 
 /** What another server says of itself. */
@@ -110,16 +110,15 @@ function* written(
   custom: ReadonlyMap<string, CustomDocument>,
   others: readonly Other[]
 ): Flow<Uint8Array> {
-  const { ctx } = aggregation
   if (name === 'v3') {
-    const index = yield* readJson<{ readonly paths: Json }>(ctx, 'index.json')
+    const index = yield* readJson<{ readonly paths: Json }>(aggregation, 'index.json')
     const own = buildIndex(new Map([...custom].map(([document, { hash }]) => [document, hash]))) as typeof index
     const theirs = others.flatMap(({ remote, document }) =>
       document === undefined ? [] : [[`apis/${remote.group}/${remote.version}`, { serverRelativeURL: document }]]
     )
     return encoder.encode(JSON.stringify({ paths: { ...index.paths, ...own.paths, ...Object.fromEntries(theirs) } }))
   }
-  const machinery = yield* readJson<Machinery>(ctx, 'machinery.json')
+  const machinery = yield* readJson<Machinery>(aggregation, 'machinery.json')
   const { resources } = custom.get(name.slice('v3/'.length)) as CustomDocument
   const document = customDocuments(
     machinery,
@@ -136,9 +135,8 @@ function* writtenSwagger(
   custom: ReadonlyMap<string, CustomDocument>,
   others: readonly Other[]
 ): Flow<Pieces> {
-  const { ctx } = aggregation
-  const built = yield* readJson<Swagger>(ctx, 'v2.json')
-  const machinery = yield* readJson<Machinery>(ctx, 'machinery.json')
+  const built = yield* readJson<Swagger>(aggregation, 'v2.json')
+  const machinery = yield* readJson<Machinery>(aggregation, 'machinery.json')
   const resources = [...custom.values()].flatMap(document => document.resources)
   let definitions: Json = { ...built.definitions, ...Object.fromEntries(resources.map(({ kind }) => [kind.schemaName, {}])) }
   const theirs: Part[] = []
@@ -153,7 +151,7 @@ function* writtenSwagger(
     yield* theirs
     for (const { kind } of resources) yield partOfKind(machinery, statedBy(kind))
   }
-  return extension === 'pb' ? swaggerProtobuf(yield* read(ctx, 'v2.pb'), parts()) : swaggerJson(built, parts())
+  return extension === 'pb' ? swaggerProtobuf(yield* read(aggregation, 'v2.pb'), parts()) : swaggerJson(built, parts())
 }
 
 const encoder = new TextEncoder()
@@ -171,12 +169,12 @@ function statedBy({ schema, openApi, ...kind }: Kind): CustomKind {
   return schema === undefined ? kind : { ...kind, schema: schema() }
 }
 
-function* readJson<T>(ctx: ServerContext, name: string): Flow<T> {
-  return JSON.parse(new TextDecoder().decode(yield* read(ctx, name))) as T
+function* readJson<T>(aggregation: Aggregating, name: string): Flow<T> {
+  return JSON.parse(new TextDecoder().decode(yield* read(aggregation, name))) as T
 }
 
-function* read(ctx: ServerContext, name: string): Flow<Uint8Array> {
-  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: `openapi/${name}` })
+function* read({ ctx, gates }: Aggregating, name: string): Flow<Uint8Array> {
+  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: resourceOf(versionOf(gates), `openapi/${name}`) })
   if (!file.ok) throw errors.internalError(file.error.detail)
   return file.value
 }

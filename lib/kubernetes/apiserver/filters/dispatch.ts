@@ -42,7 +42,7 @@ function* answered(parts: Dispatching, exchange: Exchange, serve: Serve): Flow<A
   let reply: Reply
   try {
     if (incoming.contentType?.startsWith(protobufType) && incoming.body.length > 0 && !isForwarded) {
-      loaded.protobuf ??= yield* loadProtobuf(ctx)
+      loaded.protobuf ??= yield* loadProtobuf(ctx, parts.registry.gates)
       incoming = { ...incoming, body: loaded.protobuf.jsonOf(incoming.body), contentType: jsonType }
       call = callOf(parts, incoming, target)
     }

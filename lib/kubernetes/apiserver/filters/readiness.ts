@@ -2,6 +2,7 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
+import type { Gates } from '../../gates/index.js'
 import { mastersGroup } from '../authentication/user.js'
 import type { ServerContext } from '../context/context.js'
 import { mentionsProtobuf } from '../request/negotiation.js'
@@ -21,13 +22,13 @@ const rolesPath = '/apis/rbac.authorization.k8s.io/'
 const pauseMs = 10
 const pausesMax = 300
 
-export function readiness({ ctx, feed, loaded }: { ctx: ServerContext; feed: Feed; loaded: Loaded }): Filter {
+export function readiness({ ctx, gates, feed, loaded }: { ctx: ServerContext; gates: Gates; feed: Feed; loaded: Loaded }): Filter {
   function* wait({ path, client, headers }: HttpRequest): Flow<void> {
     const needsRoles = /^\/apis?\//.test(path) && client?.organizations.includes(mastersGroup) !== true
     if (!feed.ready && needsRoles) yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
     // Only a client that looks at the roles of a new cluster waits until they are written.
     for (let tries = 0; !loaded.hasRoles && tries < pausesMax && path.startsWith(rolesPath); tries++) yield* sleep('real', pauseMs)
-    if (mentionsProtobuf(headers)) loaded.protobuf ??= yield* loadProtobuf(ctx)
+    if (mentionsProtobuf(headers)) loaded.protobuf ??= yield* loadProtobuf(ctx, gates)
   }
   return {
     before({ origin, incoming }) {

@@ -4,6 +4,7 @@ import { names } from '../../names/index.js'
 import type { ApiObject, FieldError } from '../../object/index.js'
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
+import { graduated } from '../gated-kind.js'
 import type { Kind } from '../kind.js'
 import { changingOperations } from './mutating-admission-policy.js'
 import { checkOperations } from './policy.js'
@@ -14,7 +15,9 @@ export interface MutatingAdmissionPolicyBinding extends ApiObject {
 }
 
 export const mutatingAdmissionPolicyBindingKind: Kind<MutatingAdmissionPolicyBinding> = defineKind<MutatingAdmissionPolicyBinding>({
-  ...names.mutatingAdmissionPolicyBindings,
+  ...names.mutatingAdmissionPolicyBindingsBeta,
+  varies: gates =>
+    gates.has('MutatingAdmissionPolicyV1') ? graduated(mutatingAdmissionPolicyBindingKind, names.mutatingAdmissionPolicyBindings) : {},
   gate: 'MutatingAdmissionPolicy',
   anyFinalizer: true,
   ...policyBindingDefinition,

@@ -1,10 +1,11 @@
-// MutatingAdmissionPolicy: changes that requests get, as expressions. Served as 1.34 does: v1beta1, where it is asked for.
+// MutatingAdmissionPolicy: changes that requests get, as expressions. Before 1.36 it is served as v1beta1, where it is asked for.
 
 import type { Environment } from '../../cel/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, column, type FieldError } from '../../object/index.js'
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
+import { graduated } from '../gated-kind.js'
 import type { Kind } from '../kind.js'
 import { checkPolicy, type PolicySpec, policyDefinition } from './policy.js'
 
@@ -19,7 +20,8 @@ export interface Mutation {
 }
 
 export const mutatingAdmissionPolicyKind: Kind<MutatingAdmissionPolicy> = defineKind<MutatingAdmissionPolicy>({
-  ...names.mutatingAdmissionPolicies,
+  ...names.mutatingAdmissionPoliciesBeta,
+  varies: gates => (gates.has('MutatingAdmissionPolicyV1') ? graduated(mutatingAdmissionPolicyKind, names.mutatingAdmissionPolicies) : {}),
   gate: 'MutatingAdmissionPolicy',
   anyFinalizer: true,
   ...policyDefinition(column('Mutations', 'How many changes there are.', 'integer'), ({ spec }) => spec.mutations?.length ?? 0),

@@ -7,6 +7,7 @@ import { resourcesPort } from '../../../../io/resources/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { Reader, WireFault, Writer } from '../../../../runtime/protobuf/index.js'
 import { assert } from '../../../../runtime/std/index.js'
+import { type Gates, resourceOf, versionOf } from '../../../gates/index.js'
 import { errors, type Json, type ListMeta } from '../../../object/index.js'
 import type { ServerContext } from '../../context/context.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
@@ -25,8 +26,8 @@ const typeMeta = { apiVersion: 1, kind: 2 }
 const watchEvent = { type: 1, object: 2 }
 
 /** Made when it is first needed: many clients speak JSON alone. */
-export function* loadProtobuf(ctx: Pick<ServerContext, 'port'>): Flow<ProtobufForm> {
-  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: 'protobuf.json' })
+export function* loadProtobuf(ctx: Pick<ServerContext, 'port'>, gates: Gates): Flow<ProtobufForm> {
+  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: resourceOf(versionOf(gates), 'protobuf.json') })
   if (!file.ok) throw errors.internalError(file.error.detail)
   return new ProtobufForm(JSON.parse(new TextDecoder().decode(file.value)))
 }

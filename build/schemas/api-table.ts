@@ -1,0 +1,90 @@
+// API table: reads and writes `api.txt`, the facts about the Go types of upstream's API in every version.
+//
+// A line is a type, or an indented field of the type above it. After the name come its facts, each a word or `word=value`.
+// `since` and `until` name the first and the last version of which the line is true. docs/contributing/releases.md lists the other facts.
+
+import { readFileSync } from 'node:fs'
+import { type KubernetesVersion, kubernetesVersions, latestVersion, minorOf } from '../../lib/kubernetes/gates/index.js'
+
+/** A word without a value has ''. */
+export type Facts = Readonly<Record<string, string | undefined>>
+
+export interface ApiType {
+  readonly facts: Facts
+  /** By JSON name, in the order of the struct. An inlined struct has its type's name after `+`. */
+  readonly fields: Map<string, Facts>
+}
+
+/** By short name: `core/v1.PodSpec`. */
+export type ApiTypes = ReadonlyMap<string, ApiType>
+
+export const apiTableFile = new URL('../../../build/schemas/api.txt', import.meta.url)
+
+/** The Go packages that are not below `k8s.io/api`, by their short names. */
+const packages: Readonly<Record<string, string>> = {
+  'apiextensions/v1': 'k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1',
+  'apiregistration/v1': 'k8s.io/kube-aggregator/pkg/apis/apiregistration/v1',
+  'meta/v1': 'k8s.io/apimachinery/pkg/apis/meta/v1',
+  intstr: 'k8s.io/apimachinery/pkg/util/intstr',
+  resource: 'k8s.io/apimachinery/pkg/api/resource',
+  runtime: 'k8s.io/apimachinery/pkg/runtime',
+  types: 'k8s.io/apimachinery/pkg/types'
+}
+
+export const packagePath = (short: string): string => packages[short] ?? `k8s.io/api/${short}`
+export const shortPackage = (path: string): string =>
+  Object.keys(packages).find(short => packages[short] === path) ?? path.replace('k8s.io/api/', '')
+
+/** Returns the name of a type in OpenAPI: `io.k8s.api.core.v1.PodSpec`. */
+export const modelName = (type: string): string =>
+  type.replace(/^[^.]+/, short => packagePath(short).replace('k8s.io', 'io.k8s').replaceAll('/', '.'))
+
+export const typeName = (model: string): string =>
+  model.replace(/^io\.k8s\.(.*)(?=\.)/, (_, path: string) => shortPackage(`k8s.io/${path.replaceAll('.', '/')}`))
+
+export function readApiTable(version: KubernetesVersion, text = readFileSync(apiTableFile, 'utf8')): ApiTypes {
+  const types = new Map<string, ApiType>()
+  let fields = new Map<string, Facts>()
+  for (const [, indent, name = '', rest = ''] of text.matchAll(/^( *)([^#\s]+)(.*)$/gm)) {
+    const said = [...rest.matchAll(/(\w+)(?:=(?:'([^']*)'|(\S+)))?/g)].map(([, word, quoted, plain]) => [word, quoted ?? plain ?? ''])
+    const { since = version, until = version, ...facts } = Object.fromEntries(said)
+    const holds = minorOf(since) <= minorOf(version) && minorOf(version) <= minorOf(until)
+    if (holds && indent === '') {
+      fields = new Map()
+      types.set(name, { facts, fields })
+    } else if (holds) fields.set(name, facts)
+  }
+  return types
+}
+
+export const factsText = (facts: Facts): string =>
+  Object.entries(facts)
+    .map(([word, value]) =>
+      value === undefined ? '' : value === '' ? ` ${word}` : ` ${word}=${value.includes(' ') ? `'${value}'` : value}`
+    )
+    .join('')
+
+export function apiTableText(releases: ReadonlyMap<KubernetesVersion, ApiTypes>): string {
+  const lines = ["# The Go types of upstream's API. `npm run releases` writes this file, and api-table.ts explains it."]
+  const newestFirst = [...releases.values()].reverse()
+  for (const name of [...new Set(newestFirst.flatMap(types => [...types.keys()]))].sort()) {
+    lines.push(...linesOf(name, version => releases.get(version)?.get(name)?.facts))
+    for (const field of new Set(newestFirst.flatMap(types => [...(types.get(name)?.fields.keys() ?? [])])))
+      lines.push(...linesOf(`  ${field}`, version => releases.get(version)?.get(name)?.fields.get(field)))
+  }
+  return `${lines.join('\n')}\n`
+}
+
+/** Returns one line for each run of versions with the same facts. */
+function linesOf(name: string, factsIn: (version: KubernetesVersion) => Facts | undefined): string[] {
+  const runs: { readonly text: string | undefined; readonly since: string | undefined; until?: string | undefined }[] = []
+  for (const version of kubernetesVersions) {
+    const facts = factsIn(version)
+    const text = facts && factsText(facts)
+    const last = runs.at(-1)
+    const until = version === latestVersion ? undefined : version
+    if (last !== undefined && last.text === text) last.until = until
+    else runs.push({ text, since: last && version, until })
+  }
+  return runs.flatMap(({ text, since, until }) => (text === undefined ? [] : name + text + factsText({ since, until })))
+}
