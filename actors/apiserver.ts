@@ -25,7 +25,7 @@ import {
 } from '../lib/kubernetes/apiserver/index.js'
 import { type GateChoice, gatesOf, resourceOf, versionOf } from '../lib/kubernetes/gates/index.js'
 import { kindsWith } from '../lib/kubernetes/kinds/index.js'
-import { type Actor, ask, type Flow, machineOf, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
+import { type Actor, ask, type Facts, type Flow, machineOf, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
 import type { SupervisorProtocol } from './supervisor.js'
 
@@ -160,6 +160,12 @@ function* storesPlaced(supervisor: Ref<SupervisorProtocol>): Flow<readonly Store
 }
 
 function* start(ctx: ServerContext, server: ApiServer, args: ApiserverArgs): Flow<void> {
+  let shown: Facts = {}
+  const show = (more: Facts): void => {
+    shown = { ...shown, ...more }
+    ctx.show(shown)
+  }
+  server.parts.registry.later.onChange = (laterVersion, names) => show({ laterVersion, laterFeatures: names.join(' ') })
   // Schemas first: a request that came before them would be let through unchecked.
   const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', {
     name: resourceOf(versionOf(server.parts.gates), 'schemas.json')
@@ -172,13 +178,13 @@ function* start(ctx: ServerContext, server: ApiServer, args: ApiserverArgs): Flo
     args.listen && { ...args.listen, address: args.advertised ?? args.listen.address }
   if (second && second.address !== endpoint?.address && (yield* listen(ctx, second, args.settings?.proxies?.caPem)) === undefined) return
   const problem = yield* awaitFamilyFault(server.parts.bootstrap, args.isRouted === true, args.network !== undefined)
-  if (problem !== undefined) return ctx.show({ ...endpoint, ready: false, fatal: true, problem })
+  if (problem !== undefined) return show({ ...endpoint, ready: false, fatal: true, problem })
   const { rootCaPem, nameServers = [], hasNodes = true, advertised, runtimeClasses } = args
   const surroundings = { nowMs: ctx.clusterMs, rootCaPem, nameServers, hasNodes, advertised, runtimeClasses, member: args.network?.member }
   yield* server.bootstrap({ ...surroundings, endpoint: endpoint ?? { address: '127.0.0.1', port: 6443 } })
-  ctx.show({ ...endpoint, ready: true })
+  show({ ...endpoint, ready: true })
   yield* server.bootstrapRoles() // Clients do not wait for them.
-  ctx.show({ ...endpoint, ready: true, complete: true })
+  show({ complete: true })
 }
 
 function* listen(

@@ -22,7 +22,7 @@ import {
   Recorder,
   resources
 } from '../lib/kubernetes/client/index.js'
-import { type GateChoice, gatesOf } from '../lib/kubernetes/gates/index.js'
+import { type GateChoice, gatesOf, versionOf } from '../lib/kubernetes/gates/index.js'
 import type { Pod } from '../lib/kubernetes/kinds/index.js'
 import {
   Access,
@@ -144,7 +144,6 @@ interface KubeletState {
 
 type KubeletContext = Context<KubeletProtocol, 'pods'>
 
-export const kubeletVersion = 'v1.34.0-kabuki'
 const reconcileMs = 30_000 // Real. Exits are told; this is for those that got lost.
 const recoverRetryMs = 100
 const openTimeoutMs = 5_000
@@ -154,7 +153,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
   mailboxMax: 16_384,
   ports: [socketsPort, grpcHealthPort, httpPort, textFilesPort, localGrpcPort, foldersPort, grpcPort],
   init(ctx, args) {
-    const facts = nodeFacts(args, { version: kubeletVersion, ...(args.tls !== undefined && { port: kubeletPort }) })
+    const facts = nodeFacts(args, { version: versionOf(gatesOf(args.gates)), ...(args.tls !== undefined && { port: kubeletPort }) })
     const client = new ApiClient(ctx as ClientContext, { apiservers: args.apiservers, fieldManager: 'kubelet' })
     const runtimes = runtimesOf(ctx, args, { state: () => state, changed: () => agent.changed() })
     const runtime = runtimes.usual

@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs'
 import { Command, Option } from 'commander'
 import { refuseWindows } from '../lib/cluster/index.js'
-import { advanceMsMax, count, dataDir, duration, filePath, output, scale } from './arguments.js'
+import { advanceMsMax, count, dataDir, duration, filePath, kubernetesVersion, output, scale } from './arguments.js'
 import { define as defineStore } from './commands/store/definition.js'
 import { define as defineUp } from './commands/up/definition.js'
 import { helpLayout, pointToHelp } from './format/help.js'
@@ -141,6 +141,7 @@ program
 program
   .command('envtest')
   .description('the control plane for tests of operators: KUBEBUILDER_ASSETS=$(npx kabuki envtest) go test ./...')
+  .addOption(kubernetesVersion())
   .option('--plain', 'only what envtest has: no garbage collector, no deletion of namespaces, no other controller')
   .option('--tar <file>', 'write it for `setup-envtest sideload` instead; -: to standard output', filePath)
   .action(async options => (await import('./commands/envtest.js')).envtest(options))

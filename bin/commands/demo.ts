@@ -1,8 +1,9 @@
 // kabuki demo: a temporary cluster, and what it does when it is used and broken, step by step. It ends by itself.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { answerControl, Cluster } from '../../lib/cluster/index.js'
+import { answerControl, Cluster, versionInEnvironment } from '../../lib/cluster/index.js'
 import type { Fault } from '../../lib/faults/index.js'
+import { latestVersion } from '../../lib/kubernetes/gates/index.js'
 import { Client, type KubernetesObject } from '../../lib/testing/index.js'
 import { Interruption } from '../interruption.js'
 import { asStarted, write } from '../output.js'
@@ -44,12 +45,14 @@ export async function demo(): Promise<void> {
   say('Starting a cluster of 3 store members, a control plane and 3 worker machines.')
   say('Every component is an actor in a thread of its own.')
   const { signal } = new Interruption()
-  const cluster = await Cluster.start({ nodeGraceMs, signal })
+  const cluster = await Cluster.start({ kubernetesVersion: versionInEnvironment() ?? latestVersion, nodeGraceMs, signal })
   // What is under way fails with its cluster; that is no news to who asked for it.
   void cluster.ended.then(() => signal.aborted && process.exit())
   try {
     await cluster.ready()
-    say(`  It serves at ${cluster.apiUrl} after ${Math.round(performance.now() - startedMs)} ms.`)
+    say(
+      `  It serves Kubernetes ${cluster.shape.kubernetesVersion} at ${cluster.apiUrl} after ${Math.round(performance.now() - startedMs)} ms.`
+    )
     await journey(cluster, new Client(cluster.kubeconfig))
   } finally {
     await cluster.stop()

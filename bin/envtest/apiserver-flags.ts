@@ -1,8 +1,8 @@
 // Apiserver flags: what of kube-apiserver's command line counts here, and what it makes of a cluster.
 
 import * as path from 'node:path'
-import type { ClusterOptions } from '../../lib/cluster/index.js'
-import { decideGates, type GateChoice, switchesOf } from '../../lib/kubernetes/gates/index.js'
+import { type ClusterOptions, versionInEnvironment } from '../../lib/cluster/index.js'
+import { decideGates, defaultVersion, type GateChoice, parseVersion, switchesOf } from '../../lib/kubernetes/gates/index.js'
 import { textOf } from '../settings/file-text.js'
 import { settingFlags } from '../settings/flags.js'
 import { isServiceRange, rangeForm } from '../settings/service-range.js'
@@ -37,6 +37,7 @@ export const apiserverForms: FlagForms = {
   help: 'switch',
   'http2-max-streams-per-connection': 'idle',
   'insecure-port': 'text',
+  'kubernetes-version': 'text',
   'lease-reuse-duration-seconds': 'idle',
   'livez-grace-period': 'idle',
   'log-flush-frequency': 'idle',
@@ -122,6 +123,7 @@ export function clusterOptionsOf(flags: Flags, environment: Readonly<Record<stri
 /** What has no effect here is said, and left out: suites pass on flags that they can do without. */
 export function gateChoiceOf(flags: Flags, say: (text: string) => void): GateChoice {
   const wanted = {
+    kubernetesVersion: parseVersion(last(flags, 'kubernetes-version') ?? versionInEnvironment() ?? defaultVersion),
     featureGates: switchesOf(listed(flags, 'feature-gates').join()),
     runtimeConfig: switchesOf(listed(flags, 'runtime-config').join(), 'true')
   }

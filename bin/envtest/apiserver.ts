@@ -8,6 +8,7 @@ import { Cluster, type ClusterOptions } from '../../lib/cluster/index.js'
 import { write, writeError } from '../output.js'
 import { settingsOf } from '../settings/settings.js'
 import { tokensOf } from '../settings/token-file.js'
+import { sayVersionHints } from '../version-hints.js'
 import { apiserverForms, clusterOptionsOf, gateChoiceOf } from './apiserver-flags.js'
 import { type Flags, last, listed, parseFlags, usage } from './flags.js'
 import { endWhenTold, endWithParent } from './parent.js'
@@ -34,6 +35,7 @@ async function main(words: readonly string[]): Promise<void> {
     listedTokens,
     settings: { ...settings, isPlain: options.controllerManagers === 0 }
   })
+  sayVersionHints(cluster, say)
   await cluster.ready(say)
   say(`serves ${cluster.apiUrl}`)
   await cluster.ended

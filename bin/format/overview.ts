@@ -1,7 +1,7 @@
 // Overview: what `kabuki status` shows first: who leads, what is wrong, what runs where. `--all` shows the rest.
 
 import { dataDirDefault, kabukiCommand } from '../../lib/cluster/index.js'
-import type { ActorLine, ClusterStatus, JudgedStatus, Problem } from '../../lib/kubernetes/health/index.js'
+import { type ActorLine, type ClusterStatus, type JudgedStatus, type Problem, versionHint } from '../../lib/kubernetes/health/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
 import { counted, fitted, folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
 import { renderForeignNodes } from './foreign-nodes.js'
@@ -19,8 +19,10 @@ const movedShownMax = 6 // `--all` shows more.
 export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataDirDefault): string {
   const { id, pid, uptimeMs, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale, leaders } = status
   const wrong = wrongLines(status.problems, width - labelWidth, dataDir)
+  const hint = versionHint(status.actors)
   const lines: [label: string, words: readonly string[]][] = [
     ['cluster', [id, `up ${formatDuration(uptimeMs)}`, `pid ${pid}`, `${Math.round(memory.rssBytes / mib)} MiB`]],
+    ['kubernetes', [status.kubernetesVersion ?? []].flat()],
     ['api', status.advertised === undefined ? [api] : [api, status.advertised]],
     ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]], // One word, to be copied.
     ['kept in', keptIn === '' ? [] : [keptIn]],
@@ -35,6 +37,9 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
     ...faultLines(status, width - labelWidth).map((text, at) => (at === 0 ? 'faults' : '').padEnd(labelWidth) + text),
     ...(wrong.length === 0 ? ['wrong        nothing'] : wrong.map((text, at) => (at === 0 ? 'wrong' : '').padEnd(labelWidth) + text)),
     ...missingLines(status, width - labelWidth, dataDir).map((text, at) => (at === 0 ? 'missing' : '').padEnd(labelWidth) + text),
+    ...(hint === undefined ? [] : folded(hint, width - labelWidth).split('\n')).map(
+      (text, at) => (at === 0 ? 'hint' : '').padEnd(labelWidth) + text
+    ),
     '',
     ...machineLines(status, width),
     ...(status.foreignNodes === undefined ? [] : ['', renderForeignNodes(status.foreignNodes, machinesMax)])

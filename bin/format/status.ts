@@ -14,6 +14,7 @@ export function renderStatus(status: JudgedStatus): string {
   const sections = [
     [
       `cluster      ${status.id}   pid ${status.pid}   up ${formatDuration(status.uptimeMs)}   ${Math.round(status.memory.rssBytes / mib)} MiB`,
+      ...(status.kubernetesVersion === undefined ? [] : [`kubernetes   ${status.kubernetesVersion}`]),
       `api          ${status.api}${status.advertised === undefined ? '' : `   ${status.advertised}`}`,
       ...(status.etcd.length === 0 ? [] : [`etcd         ${status.etcd.join(',')}`]),
       ...(status.keptIn === '' ? [] : [`kept in      ${status.keptIn}`]),

@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
+import { kubernetesVersions } from '../../lib/kubernetes/gates/index.js'
 import { unpacked } from '../debian.js'
 
 export interface TestImage {
@@ -41,7 +42,7 @@ mount -o remount,bind,ro /proc/sys; mount -o remount,bind,ro /sys
 exec /opt/kube-proxy "$@"`
 
 /** kubeadm's add-on asks for the version of its cluster. */
-const proxyTags = Array.from({ length: 10 }, (_, patch) => `v1.34.${patch}`)
+const proxyTags = [...Array.from({ length: 9 }, (_, patch) => `v1.34.${patch + 1}`), ...kubernetesVersions.map(version => `v${version}.0`)]
 
 const recipes = {
   busybox: { script: '', config: { Cmd: ['sh'] } },

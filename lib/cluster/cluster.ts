@@ -192,7 +192,7 @@ export class Cluster {
   async #begin(): Promise<void> {
     const { late } = this.#entrance
     const children = this.plan.machines.map(machine => ({ ...supervisorSpec(machine), ...(late.has(machine.name) && { onDemand: true }) }))
-    this.keepFacts() // First: a log must never be there without the name of its cluster.
+    this.keepFacts({ kubernetesVersion: this.shape.kubernetesVersion }) // First: a log must never be there without the name of its cluster.
     void this.membership?.stay().then(why => {
       this.expelled = why && `this kabuki has stopped: ${why}`
       return this.stop()

@@ -24,6 +24,8 @@ const removal = { maxRetries: 3, retryDelay: 20 } // Threads and containers that
 
 export interface ClusterFacts {
   readonly id: string
+  /** Absent: 1.34. */
+  readonly kubernetesVersion?: string
   /** What to add to the machine's clock to get the cluster's, when it last ran at scale 1. */
   readonly clockOffsetMs: number
   /** Cluster time never runs backwards, whatever the machine's clock does. */

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { controlSocketPath } from '../io/control/node/index.js'
-import { decideGates, parseVersion, versionVariable } from '../kubernetes/gates/index.js'
+import { decideGates, defaultVersion } from '../kubernetes/gates/index.js'
 import { type ClusterPlan, type ClusterShape, defaultShape, type NodeChanges, noNodeChanges, plan } from '../plan/index.js'
 import { readAddedControllers } from './added-controllers.js'
 import { withAddedImages } from './added-images.js'
@@ -15,6 +15,7 @@ import type { Ground } from './ground.js'
 import { heapLimitsOf, storeQuotaOf } from './heaps.js'
 import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
+import { versionToStart } from './kubernetes-version.js'
 import type { Membership } from './members/membership.js'
 import { rosterUrl, workerUrl } from './modules.js'
 import { apiAddressesOf, checkAdvertised, openNetwork, routedOf, withServiceRange } from './network.js'
@@ -43,7 +44,7 @@ export function shapeOf(options: ClusterOptions): ClusterShape {
   const given: ClusterShape = {
     ...defaultShape,
     ...definedOf(options),
-    kubernetesVersion: parseVersion(options.kubernetesVersion ?? (process.env[versionVariable] || defaultShape.kubernetesVersion))
+    kubernetesVersion: versionToStart(options)
   }
   if (given.etcd === undefined && options.dataDir !== undefined && existsSync(sharedKeysFile(options.dataDir)))
     throw new Error(`${options.dataDir} is of a member of a cluster in a real etcd: give its --etcd-servers, or choose another --data-dir`)
@@ -74,6 +75,8 @@ export async function partsOf(
     progress('this system has no loopback address but 127.0.0.1: NodePorts are there, and events say where pods and services are')
   await checkAdvertised(shape, port)
   const read = readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0)
+  const { kubernetesVersion: before = defaultVersion, isNew } = read.facts
+  if (isNew !== true && before !== shape.kubernetesVersion) progress(`upgrading from Kubernetes ${before} to ${shape.kubernetesVersion}`)
   const stored = withRuntime(withServiceRange(read, shape), shape, dataDir)
   const addresses = { ...ground.addresses, routed: routedOf(stored.facts, shape), isAdvertised: shape.advertiseAddress !== undefined }
   const [credentials, kernel, runc] = await Promise.all([

@@ -95,7 +95,10 @@ function namesIn(folder: string): string[] {
 function withoutFacts(dataDir: string, members: readonly string[]): string {
   const files = members.flatMap(member => filesOf(dataDir, member).map(name => path.join(dataDir, 'disks', member, name)))
   const id = files.map(file => clusterIdOf(headOf(file))).find(one => one !== undefined)
-  const mend = id === undefined ? '' : `, or write {"id":"${id}"} into it, which sets the cluster's clock to this machine's`
+  const mend =
+    id === undefined
+      ? ''
+      : `, or write {"id":"${id}"} into it, which sets the cluster's clock to this machine's (add "kubernetesVersion" unless it was 1.34)`
   return (
     `${path.join(dataDir, 'cluster.json')} is missing or damaged, but the directory has held a store${id === undefined ? '' : ` of cluster ${id}`}. ` +
     `Put the file back${mend}. To start an empty cluster, or to repeat a restore that did not finish, delete ${dataDir}`

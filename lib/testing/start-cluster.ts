@@ -27,7 +27,9 @@ import type { RunOptions } from './run/run.js'
 import { type SettledOptions, settled } from './settled.js'
 
 /** All as `kabuki up` has it, but for a cluster of one store member and one node. */
-export interface StartOptions extends Partial<Omit<ClusterShape, 'images'>> {
+export interface StartOptions extends Partial<Omit<ClusterShape, 'images' | 'kubernetesVersion'>> {
+  /** Such as `'1.36'` or `'latest'`. Default: KABUKI_KUBERNETES_VERSION, then that of `dataDir`, then 1.34. */
+  readonly kubernetesVersion?: string | undefined
   /** JS modules and folders, by `url`; programs of this machine, by `command`. */
   readonly images?: readonly (Omit<ClusterShape['images'][number], 'program'> | NamedProgram)[]
   /** Keeps the cluster's data, for another start. Absent: a temporary directory that goes with it. */

@@ -253,7 +253,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check']
   },
   'lib/proof/experiment': {
-    imports: [...of('runtime', 'std'), ...of('kubernetes', 'object yaml health client'), 'lib/faults', ...of('proof', 'junit probe')],
+    imports: [...of('runtime', 'std'), ...of('kubernetes', 'gates object yaml health client'), 'lib/faults', ...of('proof', 'junit probe')],
     types: ['lib/runtime/trace']
   },
   'lib/proof/explore': {
@@ -354,7 +354,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/simulation/experiment': {
     imports: [
       'lib/runtime/actor',
-      ...of('kubernetes', 'health client'),
+      ...of('kubernetes', 'gates health client'),
       'lib/faults/sim',
       ...of('proof', 'probe experiment'),
       'lib/page/chronicle',

@@ -3,7 +3,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { getOwn } from '../../../lib/runtime/std/index.js'
 import { jobsMax } from '../../../lib/testing/explore/index.js'
-import { count, duration, filePath, output, timerMsMax } from '../../arguments.js'
+import { count, duration, filePath, kubernetesVersion, output, timerMsMax } from '../../arguments.js'
 import { type ExploreFlags, exitCodes, runExploration } from './explore.js'
 
 const repeated =
@@ -52,6 +52,7 @@ export const define = (command: Command): void =>
     .option('--list', 'learn, print the ids of the plans, and play none')
     .option('--patience <duration>', 'how long a quiet operator gets to mend a difference; default: 65s', duration(3_600_000, 500))
     .option('--jobs <n>', 'clusters side by side; default: by cores and memory', count(1, jobsMax))
+    .addOption(kubernetesVersion())
     .option('--nodes <n>', 'nodes of each cluster; default: 1', count(0, 20))
     .addOption(
       new Option('--runtime <name>', 'what the operator’s pods run, as for `kabuki up`; default: simulated').choices([

@@ -18,6 +18,7 @@ export interface ExploreFlags extends Pick<ExploreOptions, 'namespace' | 'env' |
   readonly isolate: boolean
   readonly patience?: number
   readonly nodes?: number
+  readonly kubernetesVersion?: string
   readonly runtime?: 'simulated' | 'stand-in' | 'runc'
   readonly junit?: string
   readonly output: 'text' | 'json'
@@ -79,6 +80,7 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
     patience: patienceMs,
     nodes,
     runtime,
+    kubernetesVersion,
     env,
     isolate,
     ignore = [],
@@ -99,7 +101,12 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
     command,
     env: { ...module.env, ...env },
     ignore: [module.ignore ?? [], ignore].flat(),
-    cluster: { ...module.cluster, ...(nodes !== undefined && { nodes }), ...(runtime !== undefined && { runtime }) },
+    cluster: {
+      ...module.cluster,
+      ...(nodes !== undefined && { nodes }),
+      ...(runtime !== undefined && { runtime }),
+      ...(kubernetesVersion !== undefined && { kubernetesVersion })
+    },
     ...(!isolate && { isolate }),
     ...(forMs !== undefined && { forMs }),
     ...(patienceMs !== undefined && { patienceMs }),

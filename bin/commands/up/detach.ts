@@ -14,6 +14,7 @@ import type { UpOptions } from './options.js'
 import { etcdAccessOf, summary, type Where } from './where.js'
 
 interface Ready {
+  readonly kubernetesVersion: string
   readonly pid: number
   readonly member: number
   readonly api: string
@@ -51,6 +52,7 @@ export async function detach(options: UpOptions): Promise<void> {
   }
   const { api, advertised, page, kubeconfig, etcd, pid, member } = ready
   const where: Where = {
+    kubernetesVersion: ready.kubernetesVersion,
     api,
     advertised,
     page,

@@ -3,9 +3,11 @@
 import * as path from 'node:path'
 import { Cluster } from '../../../lib/cluster/index.js'
 import { clusterPid, isInner, joinOuter, tellReady } from '../../../lib/cluster/namespaces/index.js'
+import { folded } from '../../../lib/runtime/std/index.js'
 import { attend } from '../../guest.js'
 import { Interruption } from '../../interruption.js'
-import { fail, write } from '../../output.js'
+import { fail, write, writeError } from '../../output.js'
+import { sayVersionHints } from '../../version-hints.js'
 import { print } from '../call.js'
 import { detach } from './detach.js'
 import { clusterOptionsOf, type UpOptions } from './options.js'
@@ -21,12 +23,14 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
   const progress = (step: string): void => void (quiet || write(`  ${step}\n`))
   const { signal } = new Interruption()
   const cluster = await Cluster.start({ ...(await clusterOptionsOf(options)), onProgress: progress, signal })
+  sayVersionHints(cluster, text => writeError(`${folded(text, 80)}\n`))
   await cluster.ready(progress).catch(async error => {
     await cluster.stop()
     throw error
   })
   if (program.length > 0) return host(cluster, program)
   const where: Where = {
+    kubernetesVersion: cluster.shape.kubernetesVersion,
     api: cluster.apiUrl,
     advertised: cluster.advertisedUrl,
     ...(cluster.pageUrl === undefined ? {} : { page: cluster.pageUrl }),

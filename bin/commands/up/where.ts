@@ -2,9 +2,11 @@
 
 import * as path from 'node:path'
 import { kabukiCommand, shellWord } from '../../../lib/cluster/index.js'
+import { latestVersion } from '../../../lib/kubernetes/gates/index.js'
 import { control } from '../../../lib/plan/index.js'
 
 export interface Where {
+  readonly kubernetesVersion: string
   readonly api: string
   /** Where other machines find the API. */
   readonly advertised?: string | undefined
@@ -54,11 +56,12 @@ function etcdLines(etcd: EtcdAccess | undefined): string[] {
 
 /** Each command on a line of its own, to be pasted as it is. */
 export function summary(headline: string, where: Where, { dataDir, ephemeral, etcdServers }: WhereOptions): string {
-  const { api, advertised, page, etcd, keptIn, member, kubeconfig, logs } = where
+  const { kubernetesVersion, api, advertised, page, etcd, keptIn, member, kubeconfig, logs } = where
   const here = ephemeral === true ? path.dirname(kubeconfig) : dataDir
   const victim = etcdServers === undefined ? 'control-0/store' : `${control(0, member)}/etcd-storage`
   return [
     headline,
+    `  kubernetes  ${kubernetesVersion}${kubernetesVersion === latestVersion ? '' : ` (--kubernetes-version has newer ones, up to ${latestVersion})`}`,
     `  api         ${api}`,
     ...(advertised === undefined ? [] : [`              ${advertised} from other machines`]),
     ...(page === undefined ? [] : [`  page        ${page}`]),

@@ -5,6 +5,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
+import { upgradeRefusal } from '../../kubernetes/gates/index.js'
 import { Journal, markFileOf, syncedBytes } from '../../runtime/threads/index.js'
 import { isSnapshotFault, readParts, restoredMember, type SnapshotContent } from '../../store/member/index.js'
 import { holdDataDir, writeFacts } from '../data-dir.js'
@@ -19,7 +20,9 @@ export async function restoreBackup(file: string, dataDir: string, stores: numbe
   if (!fs.statSync(file).isFile()) throw new Error(`${file} is no file that \`kabuki store save\` wrote`)
   const content = readParts(partsOf(file))
   if (isSnapshotFault(content)) throw new Error(`${file} cannot be restored: ${content.reason}`)
-  const { clusterId: from, revision, keys } = factsOf(content)
+  const { clusterId: from, revision, keys, kubernetesVersion } = factsOf(content)
+  const refusal = upgradeRefusal(kubernetesVersion, kubernetesVersion)
+  if (refusal !== undefined) throw new Error(`${file} ${refusal}`)
   onProgress(`read revision ${revision}, ${keys} keys`)
   const release = await holdDataDir(dataDir, async () => ({ pid: process.pid }))
   const clusterId = nanoid(12)
@@ -30,9 +33,9 @@ export async function restoreBackup(file: string, dataDir: string, stores: numbe
   }
   const addresses = addressesOf(content.mvcc)
   if (addresses !== undefined) fs.writeFileSync(path.join(dataDir, 'addresses.json'), `${JSON.stringify(addresses)}\n`, { mode: 0o600 })
-  writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs: 0, stores }) // Last: without it there is no cluster here.
+  writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs: 0, stores, kubernetesVersion }) // Last: without it there is no cluster here.
   await release()
-  return { dataDir: path.resolve(dataDir), clusterId, stores, revision, keys, from }
+  return { dataDir: path.resolve(dataDir), clusterId, stores, revision, keys, from, kubernetesVersion }
 }
 
 function writeMember(dataDir: string, member: string, { fileName, pieces, log }: ReturnType<typeof restoredMember>): void {

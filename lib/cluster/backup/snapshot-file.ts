@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
+import { defaultVersion, versionKey } from '../../kubernetes/gates/index.js'
 import type { SnapshotContent } from '../../store/member/index.js'
 
 export const partBytes = 1 << 20
@@ -11,7 +12,10 @@ const paddedTo = 512
 export function factsOf({ header, mvcc }: SnapshotContent) {
   const found = mvcc.range({ key: '\0', end: '\0', countOnly: true })
   if ('type' in found) throw new Error(found.message)
-  return { clusterId: header.clusterId, revision: mvcc.revision, keys: found.count }
+  const stored = mvcc.range({ key: versionKey })
+  const value = 'type' in stored ? undefined : stored.kvs[0]?.value
+  const kubernetesVersion: string = value === undefined ? defaultVersion : JSON.parse(new TextDecoder().decode(value)).kubernetesVersion
+  return { kubernetesVersion, clusterId: header.clusterId, revision: mvcc.revision, keys: found.count }
 }
 
 /** Without the SHA-256 that etcdctl appends to what it saves, which has to be right. */

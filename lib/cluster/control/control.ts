@@ -99,6 +99,7 @@ async function whenReady(cluster: Cluster): Promise<unknown> {
   return {
     pid: clusterPid(),
     member: cluster.member,
+    kubernetesVersion: cluster.shape.kubernetesVersion,
     api: cluster.apiUrl,
     advertised: cluster.advertisedUrl,
     page: cluster.pageUrl,

@@ -116,13 +116,18 @@ async function publish(cluster: Cluster, own: string): Promise<{ readonly server
 async function prepare(cluster: Cluster, server: string, asked: string | undefined) {
   const before = await read<ConfigMap>(cluster, `${mapsPath}/kubeadm-config`)
   const kept = /^imageRepository: *(\S+)/m.exec(before?.data?.ClusterConfiguration ?? '')?.[1]
-  const facts: JoinFacts = { server, imageRepository: asked ?? kept ?? imageRepositoryDefault, ...(await servicesOf(cluster)) }
+  const facts: JoinFacts = {
+    server,
+    release: `v${cluster.shape.kubernetesVersion}.0`,
+    imageRepository: asked ?? kept ?? imageRepositoryDefault,
+    ...(await servicesOf(cluster))
+  }
   const hasProxy = before === undefined || (await read(cluster, proxyPath)) !== undefined
   if (hasProxy) await apply(cluster, kubeProxyConfig(facts))
   for (const object of before === undefined ? [...joinRights(), ...kubeProxyAddOn(facts)] : []) await create(cluster, object)
   await apply(cluster, kubeletConfig(facts))
   const isApplied = await apply(cluster, kubeadmConfig(facts))
-  const containers = [{ name: 'kube-proxy', image: kubeProxyImage(facts.imageRepository) }]
+  const containers = [{ name: 'kube-proxy', image: kubeProxyImage(facts) }]
   if (asked !== undefined && asked !== kept)
     answered(await askApi(cluster, 'PATCH', proxyPath, { spec: { template: { spec: { containers } } } }), failed)
   const image = (await read<DaemonSet>(cluster, proxyPath))?.spec?.template.spec.containers[0]?.image

@@ -1,9 +1,11 @@
-// Kubeadm objects: what `kubeadm join` 1.34 and the kubelet that it starts expect of a cluster, under the names that `kubeadm init` gives. Pure.
+// Kubeadm objects: what `kubeadm join` and the kubelet that it starts expect of a cluster, under the names that `kubeadm init` gives. Pure.
 
-import { serverVersion, standInLabel } from '../../kubernetes/names/index.js'
+import { standInLabel } from '../../kubernetes/names/index.js'
 import { clusterPodRange } from '../../kubernetes/network/index.js'
 
 export interface JoinFacts {
+  /** `v1.34.0` */
+  readonly release: string
   /** `https://192.0.2.1:6443` */
   readonly server: string
   readonly serviceRange: string
@@ -19,7 +21,6 @@ export interface KubeadmObject {
 }
 
 export const imageRepositoryDefault = 'registry.k8s.io'
-const release = serverVersion.gitVersion.replace(/\+.*/, '')
 const namespace = 'kube-system'
 const rbac = 'rbac.authorization.k8s.io'
 const joinersGroup = 'system:bootstrappers:kubeadm:default-node-token'
@@ -48,7 +49,7 @@ export const joinRights = (): readonly KubeadmObject[] => [
   ...reading(namespace, 'kubelet-config', 'kubeadm:kubelet-config', [nodes, joiners])
 ]
 
-export const kubeadmConfig = ({ server, serviceRange, imageRepository }: JoinFacts): KubeadmObject =>
+export const kubeadmConfig = ({ server, serviceRange, imageRepository, release }: JoinFacts): KubeadmObject =>
   configMap('kubeadm-config', {
     ClusterConfiguration: `apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
@@ -118,15 +119,15 @@ users:
 `
   })
 
-export const kubeProxyImage = (imageRepository: string): string => `${imageRepository}/kube-proxy:${release}`
+export const kubeProxyImage = ({ imageRepository, release }: JoinFacts): string => `${imageRepository}/kube-proxy:${release}`
 
 /** The add-on without its ConfigMap. kabuki's own nodes have a kube-proxy that is an actor. */
-export function kubeProxyAddOn({ imageRepository }: JoinFacts): readonly KubeadmObject[] {
+export function kubeProxyAddOn(facts: JoinFacts): readonly KubeadmObject[] {
   const name = 'kube-proxy'
   const labels = { 'k8s-app': name }
   const container = {
     name,
-    image: kubeProxyImage(imageRepository),
+    image: kubeProxyImage(facts),
     command: ['/usr/local/bin/kube-proxy', `--config=${proxyFolder}/config.conf`, '--hostname-override=$(NODE_NAME)'],
     env: [{ name: 'NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
     securityContext: { privileged: true },

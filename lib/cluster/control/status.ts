@@ -19,6 +19,7 @@ export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
   return {
     id: cluster.id,
     pid: clusterPid(),
+    kubernetesVersion: cluster.shape.kubernetesVersion,
     dataDir: cluster.dataDir,
     kubeconfig: cluster.kubeconfig,
     api: cluster.apiUrl,

@@ -2,8 +2,7 @@
 
 import { hostname } from 'node:os'
 import type { ApiserverSettings } from '../../kubernetes/apiserver/index.js'
-import { decideGates } from '../../kubernetes/gates/index.js'
-import { serverVersion } from '../../kubernetes/names/index.js'
+import { decideGates, minorOf } from '../../kubernetes/gates/index.js'
 import { routedRanges } from '../../kubernetes/network/index.js'
 import type { ClusterShape } from '../../plan/index.js'
 import type { ClusterOptions } from '../cluster-options.js'
@@ -21,7 +20,6 @@ export interface Start {
   readonly port: number
 }
 
-const kubernetesMinor = Number(serverVersion.minor)
 /** Earlier releases did not note that the clock was moved. Less than this may come of a correction of the machine's clock. */
 const movedMsMin = 60_000
 
@@ -35,7 +33,7 @@ export function candidateOf(start: Start): Candidate {
       host: hostname(),
       address,
       port,
-      kubernetesMinor,
+      kubernetesMinor: minorOf(shape.kubernetesVersion),
       isEphemeral,
       encryption: keyDigests(settings.encryption)
     },

@@ -3,6 +3,7 @@
 // Until its keys are handed over a cluster has one member, and whoever starts while that one does not run takes its place, with an authority of
 // its own: so `--ephemeral` and a lost data directory work on an old prefix. From then on only those with the keys get in.
 
+import { upgradeRefusal } from '../../kubernetes/gates/index.js'
 import { membersMax } from '../../kubernetes/network/index.js'
 import { getOwn } from '../../runtime/std/index.js'
 
@@ -71,8 +72,6 @@ export interface Admitted {
 export const clockWasMoved = 'its clock was moved or scaled, and members go by the clocks of their machines'
 /** Of the fixed ones; '': loopback addresses. */
 export const servicesSetting = '--service-cluster-ip-range'
-/** As between kube-apiservers (kubernetes.io/releases/version-skew-policy). */
-const minorSkewMax = 1
 const elsewhere = 'correct --etcd-servers and --etcd-prefix, or choose another --data-dir'
 const howToJoin = 'run `kabuki member keys FILE` on a member, and start with --member-keys FILE and a new data directory'
 
@@ -91,6 +90,8 @@ export function admit({ record, running }: Found, candidate: Candidate): Admitte
     return `${titleOf(own)} runs already, from a copy of this data directory: end that one first. For a further member, ${howToJoin}`
   if (candidate.member.address !== undefined && record.settings.fixed[servicesSetting] === '')
     return `the Services of cluster ${record.id} have loopback addresses, which other machines cannot reach, and keep them: leave out --advertise-address, or choose another --etcd-prefix`
+  const ofVersion = versionMisfit(record, running, candidate)
+  if (ofVersion !== undefined) return ofVersion
   if (record.isShared)
     return authority === record.authority
       ? join(record, running, candidate, own)
@@ -99,6 +100,16 @@ export function admit({ record, running }: Found, candidate: Candidate): Admitte
   if (runner !== undefined)
     return `cluster ${record.id} runs there, on ${placeOf(runner)}, and has not handed over its authority. To join it, ${howToJoin}; for a cluster of your own, choose another --etcd-prefix`
   return alone(record.id, candidate)
+}
+
+/** The data is of the newest version that a member has served. Members that run together serve the same. */
+function versionMisfit({ id, members }: ClusterRecord, running: Found['running'], { member }: Candidate): string | undefined {
+  const wanted = `1.${member.kubernetesMinor}`
+  const other = members.find(one => running.has(one.number) && one.kubernetesMinor !== member.kubernetesMinor)
+  if (other !== undefined)
+    return `${titleOf(other)} serves Kubernetes 1.${other.kubernetesMinor}, and this kabuki ${wanted}: start it with --kubernetes-version 1.${other.kubernetesMinor}. To upgrade, stop all members, and start each with the next version`
+  const refusal = members.length === 0 ? undefined : upgradeRefusal(`1.${Math.max(...members.map(one => one.kubernetesMinor))}`, wanted)
+  return refusal && `cluster ${id} ${refusal}`
 }
 
 function alone(id: string, { authority, settings, aloneBecause, member }: Candidate): Admitted {
@@ -143,12 +154,6 @@ function misfitOf(
   const beside = isNew ? others : others.filter(({ number }) => running.has(number))
   const agreed = beside.length === 0 && !isNew ? '' : differences(record.settings.agreed, settings.agreed)
   if (agreed !== '') return `all members must agree on ${agreed}. To change that, stop all of them, and start each with the new setting`
-  for (const other of others)
-    if (
-      other.kubernetesMinor - member.kubernetesMinor > minorSkewMax ||
-      (running.has(other.number) && member.kubernetesMinor - other.kubernetesMinor > minorSkewMax)
-    )
-      return `${titleOf(other)} serves Kubernetes 1.${other.kubernetesMinor}, and this kabuki 1.${member.kubernetesMinor}: members may differ by one minor version`
   for (const other of beside) {
     if (member.address === undefined && other.host !== member.host)
       return `${titleOf(other)} is another machine, which cannot reach this one: start every member with --advertise-address`

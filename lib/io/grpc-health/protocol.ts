@@ -15,6 +15,7 @@ export interface GrpcHealthProtocol {
 export interface GrpcHealthQuery extends SocketAddress {
   readonly service: string // Empty: the server as a whole.
   readonly from?: string
+  readonly userAgent?: string
   readonly timeoutMs: number
 }
 

@@ -25,6 +25,7 @@ import { FlowControl } from './flowcontrol/flow-control.js'
 import { Metrics, type Monitoring } from './monitoring/metrics.js'
 import type { ServerOptions } from './options.js'
 import { Catalogue } from './resources/catalogue.js'
+import { LaterFeatures } from './resources/later-features.js'
 import { ServedSchemas } from './resources/schemas.js'
 import { EncryptionTransformer } from './storage/encryption/encryption-transformer.js'
 import { Expiry, eventsMaxDefault } from './storage/expiry.js'
@@ -77,7 +78,8 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   }
   const { admissionPlugins: wanted = [], disabledAdmissionPlugins: unwanted = [] } = options
   const admission = new AdmissionChain(plugins, pluginContext, { wanted, unwanted, gates })
-  const registry: SubresourceRegistry = { ...storage, ...scheme, admission, authorization, joins, schedulerLease, authentication }
+  const later = new LaterFeatures(gates)
+  const registry: SubresourceRegistry = { ...storage, ...scheme, admission, authorization, joins, schedulerLease, authentication, later }
 
   const virtuals = virtualsOf(isPlain, controlSocket !== undefined)
   const own = { controlSocket, keyedQueue, schemas: schemas.schemas, ownWatches: { count: 0 } }

@@ -16,6 +16,7 @@ import { DefaultObjects } from './bootstrap/default-objects.js'
 import { keepOwnService } from './bootstrap/kubernetes-service.js'
 import { bootstrapRoles } from './bootstrap/rbac-bootstrap.js'
 import { ServerLeases } from './bootstrap/server-leases.js'
+import { storeVersion } from './bootstrap/stored-version.js'
 import type { ApiFaults, ApiRule } from './context/api-rule.js'
 import type { ServerContext, ServerProtocol, ServerTimer } from './context/context.js'
 import type { Send } from './context/loopback.js'
@@ -127,6 +128,7 @@ export class ApiServer {
   /** Makes what every cluster has; `address` is where this server is reached. */
   *bootstrap(surroundings: Surroundings): Flow<void> {
     this.#surroundings = surroundings
+    yield* storeVersion(this.parts.storage)
     yield* keepOwnService(this.parts.bootstrap, () => bootstrap(this.parts.bootstrap, this.#send, this.#surroundings as Surroundings))
     yield* repairAddresses(this.parts.bootstrap, this.#send)
     if (surroundings.member !== undefined) this.#ctx.run(followNameServers(this.parts.bootstrap, this.#send))

@@ -3,6 +3,7 @@
 export { choiceOf, decideGates, defaultGates, type GateChoice, gatesOf, type Switches, switchesOf } from './choice.js'
 export { type Feature, type Gates, gatedFields, gateNames, versionOf } from './gates.js'
 export { allGates, type GateName, stateOf } from './state.js'
+export { upgradeRefusal, versionKey } from './upgrade.js'
 export {
   defaultVersion,
   type KubernetesVersion,

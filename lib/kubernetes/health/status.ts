@@ -6,6 +6,7 @@ import type { NetworkStatus } from '../network/index.js'
 export interface ClusterStatus {
   readonly id: string
   readonly pid: number
+  readonly kubernetesVersion?: string // Absent: the cluster was started by an earlier release.
   readonly dataDir: string
   readonly kubeconfig: string
   readonly api: string

@@ -12,7 +12,14 @@ import type { Kind } from './kind.js'
 const gatedIn = schemaIndexer((_, declaration) => gatedFields.get(declaration))
 
 /** Changes `object`. Returns the gates by which it is validated: the open ones, and those that `old` uses. */
-export function dropGatedFields(schemas: Schemas, open: Gates, kind: Kind, object: ApiObject, old?: ApiObject): Gates {
+export function dropGatedFields(
+  schemas: Schemas,
+  open: Gates,
+  kind: Kind,
+  object: ApiObject,
+  old?: ApiObject,
+  onDrop?: (gate: string) => void
+): Gates {
   const index = kind.schema === undefined ? gatedIn(schemas, kind.schemaName) : undefined
   if (index === undefined) return open
   const closedIn = (one: ApiObject): string[] => {
@@ -22,6 +29,7 @@ export function dropGatedFields(schemas: Schemas, open: Gates, kind: Kind, objec
   }
   if (closedIn(object).length === 0) return open
   const kept = new Set([...open, ...(old === undefined ? [] : closedIn(old))])
+  for (const gate of closedIn(object)) if (!kept.has(gate)) onDrop?.(gate)
   const spec = podSpecOf(kind, object)
   if (spec !== undefined && !kept.has('ContainerStopSignals')) dropSignals(spec)
   visitMarked(object, index, (gate, holder, name) => kept.has(gate) || delete holder[name])

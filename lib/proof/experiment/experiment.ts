@@ -1,6 +1,7 @@
 // Experiment: a cluster, what is done to it, and what has to hold, as plain data that was checked. docs/experiments.md has the format.
 
 import type { Fault } from '../../faults/index.js'
+import type { KubernetesVersion } from '../../kubernetes/gates/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import type { Probe } from '../probe/index.js'
 import type { Condition, ObjectName } from './condition.js'
@@ -24,6 +25,7 @@ export interface Experiment {
 }
 
 export interface Shape {
+  readonly kubernetesVersion?: KubernetesVersion
   readonly nodes?: number
   readonly zones?: readonly string[]
   readonly stores?: number

@@ -9,7 +9,7 @@ import { type Objects, whyOf } from './objects.js'
 import type { Crew } from './preparation.js'
 
 const deleteMs = 30_000
-const fields = ['nodes', 'zones', 'stores', 'apiservers', 'controllerManagers', 'schedulers', 'nodeGraceMs'] as const
+const fields = ['kubernetesVersion', 'nodes', 'zones', 'stores', 'apiservers', 'controllerManagers', 'schedulers', 'nodeGraceMs'] as const
 
 /** Throws an ExperimentError if the cluster lacks what `cluster` names. More nodes will do. `usual` has the defaults of `kabuki up`. */
 export function asGuest(experiment: Experiment, actual: Required<Shape>, usual: Required<Shape>): Experiment {

@@ -2,6 +2,7 @@
 //
 // Guarantee: nothing is accepted and ignored. All that can be judged without a cluster is judged here, and each problem has its line and path.
 
+import { parseVersion } from '../../kubernetes/gates/index.js'
 import { Fields, isMap } from '../../kubernetes/object/index.js'
 import { linesOfPaths, readSettings } from '../../kubernetes/yaml/index.js'
 import { readProbe } from '../probe/index.js'
@@ -99,8 +100,20 @@ function readShape(fields: Fields): Shape {
   if (!zones.every(zone => /^[a-z0-9]([\w.-]{0,61}[a-z0-9])?$/i.test(zone))) fields.fault('zones', 'must be names of letters and digits')
   if (Number(shape.stores) % 2 === 0) fields.fault('stores', 'must be an odd number')
   const nodeGraceMs = durationOf(fields, 'nodeGrace', 1_000)
+  const version = readVersion(fields)
   fields.endWithChoices()
-  return { ...shape, zones, ...(nodeGraceMs !== undefined && { nodeGraceMs }) }
+  return { ...shape, ...version, zones, ...(nodeGraceMs !== undefined && { nodeGraceMs }) }
+}
+
+/** YAML reads an unquoted 1.36 as a number. */
+function readVersion(fields: Fields): Pick<Shape, 'kubernetesVersion'> {
+  const given = fields.raw('kubernetesVersion')
+  try {
+    return given === undefined ? {} : { kubernetesVersion: parseVersion(given) }
+  } catch (error) {
+    fields.fault('kubernetesVersion', (error as Error).message)
+    return {}
+  }
 }
 
 function readClaim(fields: Fields): Claim {

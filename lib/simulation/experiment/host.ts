@@ -5,6 +5,7 @@
 import type { Fault, FaultList, Injected, Topology, Wanted } from '../../faults/index.js'
 import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'
 import { type ApiClient, failed, ok, type Result, statusError, type WatchEvent, watchEvents } from '../../kubernetes/client/index.js'
+import { defaultVersion, resourceOf } from '../../kubernetes/gates/index.js'
 import { healthOf } from '../../kubernetes/health/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import { ObjectTeller } from '../../page/chronicle/index.js'
@@ -12,6 +13,7 @@ import { defaultShape, plan, simulatedGround } from '../../plan/index.js'
 import {
   type ApiCall,
   type Experiment,
+  ExperimentError,
   type ExperimentHost,
   ExperimentRun,
   type Later,
@@ -59,6 +61,8 @@ class SimulatedHost implements ExperimentHost {
   #requests = 0
 
   constructor({ cluster: shape }: Experiment, { cast, seed, record }: PlayOptions) {
+    if (!cast.resources.has(resourceOf(shape?.kubernetesVersion ?? defaultVersion, 'schemas.json')))
+      throw new ExperimentError(`a browser simulates only Kubernetes ${defaultVersion}: run this experiment with \`kabuki sim\``)
     const machines = plan({ ...defaultShape, ...shape, runtime: 'simulated', unknownImages: 'simulate' }, simulatedGround).machines
     const { message } = new ObjectTeller(told => {
       if (told.object === null) this.#objects.delete(told.key)

@@ -17,8 +17,11 @@ export type Programs = Readonly<Record<string, string>>
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
-/** `bundle`: where the programs' own files are. `isPlain`: the API server runs alone, as upstream's does. */
-export function programsOf(node: string, bundle: string, isPlain = false): Programs {
+/**
+ * `bundle`: where the programs' own files are. `isPlain`: the API server runs alone, as upstream's does.
+ * Without a `version` it goes by the environment in which it is started.
+ */
+export function programsOf(node: string, bundle: string, isPlain = false, version?: string): Programs {
   const start = (file: string, flags = ''): string => `#!/bin/sh
 # kabuki, for envtest
 node=${quoted(node)}
@@ -27,7 +30,8 @@ export KABUKI_PARENT=$PPID
 set -- ${quoted(path.join(bundle, file))}${flags} "$@"
 ${launchText('"$node"')}
 `
-  return { etcd: start('envtest-etcd.cjs'), 'kube-apiserver': start('envtest-apiserver.cjs', isPlain ? ' --plain' : ''), kubectl }
+  const flags = (isPlain ? ' --plain' : '') + (version === undefined ? '' : ` --kubernetes-version=${version}`)
+  return { etcd: start('envtest-etcd.cjs'), 'kube-apiserver': start('envtest-apiserver.cjs', flags), kubectl }
 }
 
 const kubectl = `#!/bin/sh
@@ -46,7 +50,8 @@ exit 127
 `
 
 /** Those of this package, run by the Node that runs now. */
-export const envtestPrograms = (isPlain: boolean): Programs => programsOf(process.execPath, bundleDirectory, isPlain)
+export const envtestPrograms = (isPlain: boolean, version?: string): Programs =>
+  programsOf(process.execPath, bundleDirectory, isPlain, version)
 
 /** Makes the folder if need be, and says where it is. */
 export function envtestFolder(programs: Programs): string {

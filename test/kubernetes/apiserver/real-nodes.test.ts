@@ -4,6 +4,7 @@ import t from 'tap'
 import { der, numbered, octets, oid, sequence, set, tags, wrapped } from '../../../lib/io/crypto/node/x509/der.js'
 import { judgeServingRequest } from '../../../lib/kubernetes/apiserver/real-nodes/serving-request.js'
 import { skewFault } from '../../../lib/kubernetes/apiserver/real-nodes/version-skew.js'
+import { gatesOf } from '../../../lib/kubernetes/gates/index.js'
 
 const dns = (name: string): Buffer => numbered(2, Buffer.from(name), true)
 const ip = (address: string): Buffer => numbered(7, Buffer.from(address.split('.').map(Number)), true)
@@ -77,6 +78,8 @@ t.test('serving certificates', async t => {
 })
 
 t.test('versions of kubelets', async t => {
-  for (const version of ['v1.34.3', 'v1.31.0-eks-1', '']) t.equal(skewFault(version), undefined, version)
-  for (const version of ['v1.35.0-alpha.1', 'v1.30.14', 'v2.34.0', 'v1.3.4']) t.match(skewFault(version), /1\.31 to 1\.34$/, version)
+  t.match(skewFault('v1.33.0', gatesOf({ kubernetesVersion: '1.37' })), /1\.34 to 1\.37$/)
+  for (const version of ['v1.34.3', 'v1.31.0-eks-1', '']) t.equal(skewFault(version, gatesOf()), undefined, version)
+  for (const version of ['v1.35.0-alpha.1', 'v1.30.14', 'v2.34.0', 'v1.3.4'])
+    t.match(skewFault(version, gatesOf()), /1\.31 to 1\.34$/, version)
 })

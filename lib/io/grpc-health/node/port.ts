@@ -54,7 +54,13 @@ export const loadGrpcHealth: PortLoader = async () => services => (owner, post) 
 
 function check(socket: Socket, query: GrpcHealthQuery, timeoutMs: number, done: (outcome: GrpcHealthAnswer | Refusal) => void): void {
   const channel = new Channel(`http://${joinHostPort(query.address, query.port)}`, () => socket)
-  const request = { method, message: requestOf(query.service), answerBytesMax, timeoutMs, metadata: { 'user-agent': 'kube-probe/1.34' } }
+  const request = {
+    method,
+    message: requestOf(query.service),
+    answerBytesMax,
+    timeoutMs,
+    metadata: { 'user-agent': query.userAgent ?? 'kube-probe' }
+  }
   channel.unary(request, (ending, answer) => done(outcomeOf(ending, answer)))
 }
 

@@ -2,9 +2,9 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { crc32c } from '../../../runtime/std/index.js'
-import { serverVersion } from '../../names/index.js'
 import { errors } from '../../object/index.js'
 import type { Authenticating } from '../authentication/token-authenticator.js'
+import { serverVersion } from '../context/server-version.js'
 import { answerHealth, answerSlis, checkPaths } from '../monitoring/health.js'
 import { answerMetrics, type Monitoring } from '../monitoring/metrics.js'
 import type { Reply } from '../request/call.js'
@@ -49,7 +49,7 @@ export function* answerPath({ discovery, monitoring, authentication }: PathConte
     case '':
       return jsonReply({ paths: rootPaths(discovery, authentication) })
     case 'version':
-      return jsonReply(serverVersion)
+      return jsonReply(serverVersion(discovery.gates))
     case 'healthz':
     case 'livez':
     case 'readyz':

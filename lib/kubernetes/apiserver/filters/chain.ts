@@ -12,6 +12,7 @@ import type { Around, Exchange, Filter, Origin } from './filter.js'
 import { flowControl } from './flow-control.js'
 import { history } from './history.js'
 import { impersonation } from './impersonation.js'
+import { laterVersions } from './later-versions.js'
 import { metrics } from './metrics.js'
 import { readiness } from './readiness.js'
 import { requestInfo } from './request-info.js'
@@ -29,6 +30,7 @@ export const filters = [
   [impersonation, ['http']],
   [requestInfo, all],
   [history, ['http', 'message']],
+  [laterVersions, ['http']],
   [flowControl, clients], // 2. Wait for a seat.
   [metrics, ['message']], // A message counts as in flight while it is authorized and routed; a request over HTTP does not.
   [authorization, all], // 3. Authorize.

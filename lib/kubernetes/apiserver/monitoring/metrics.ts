@@ -6,8 +6,8 @@
 import { processPort } from '../../../io/process/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { Durations, expositionType, type Family, formatFamilies, type Labels, type Sample } from '../../../runtime/std/index.js'
-import { serverVersion } from '../../names/index.js'
 import type { AuditLog } from '../audit/audit-log.js'
+import { serverVersion } from '../context/server-version.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import type { Reply } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
@@ -187,7 +187,7 @@ export function* answerMetrics(monitoring: Monitoring): Flow<Reply> {
     ...flowControl.families(),
     ...objectsOf(monitoring),
     ...auditOf(monitoring),
-    buildInfo,
+    buildInfo(serverVersion(monitoring.gates)),
     ...(yield* processOf(monitoring))
   ]
   return { status: 200, contentType: expositionType, body: new TextEncoder().encode(formatFamilies(families)) }
@@ -216,22 +216,23 @@ function objectsOf({ cache }: Monitoring): Family[] {
   ]
 }
 
-const buildInfo = gauge('kubernetes_build_info', 'The version that is served; always 1.', [
-  {
-    labels: {
-      build_date: serverVersion.buildDate,
-      compiler: serverVersion.compiler,
-      git_commit: serverVersion.gitCommit,
-      git_tree_state: serverVersion.gitTreeState,
-      git_version: serverVersion.gitVersion,
-      go_version: serverVersion.goVersion,
-      major: serverVersion.major,
-      minor: serverVersion.minor,
-      platform: serverVersion.platform
-    },
-    value: 1
-  }
-])
+const buildInfo = (version: ReturnType<typeof serverVersion>): Family =>
+  gauge('kubernetes_build_info', 'The version that is served; always 1.', [
+    {
+      labels: {
+        build_date: version.buildDate,
+        compiler: version.compiler,
+        git_commit: version.gitCommit,
+        git_tree_state: version.gitTreeState,
+        git_version: version.gitVersion,
+        go_version: version.goVersion,
+        major: version.major,
+        minor: version.minor,
+        platform: version.platform
+      },
+      value: 1
+    }
+  ])
 
 /** Of the whole process: all machines of the cluster are in it. */
 function* processOf({ ctx }: Monitoring): Flow<Family[]> {

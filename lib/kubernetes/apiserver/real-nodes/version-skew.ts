@@ -1,14 +1,13 @@
 // Version skew: which kubelets fit this API server. By upstream's policy, none that is newer, and none more than three minor versions older.
 
-import { serverVersion } from '../../names/index.js'
+import { type Gates, minorOf, versionOf } from '../../gates/index.js'
 
 const olderMax = 3
 
 /** Undefined: it fits, or does not say what it is. */
-export function skewFault(kubeletVersion: string): string | undefined {
+export function skewFault(kubeletVersion: string, gates: Gates): string | undefined {
   const [, major, minor] = /^v?(\d+)\.(\d+)\b/.exec(kubeletVersion) ?? []
-  const newest = Number(serverVersion.minor)
-  if (major === undefined || (major === serverVersion.major && Number(minor) <= newest && Number(minor) >= newest - olderMax))
-    return undefined
+  const newest = minorOf(versionOf(gates))
+  if (major === undefined || (major === '1' && Number(minor) <= newest && Number(minor) >= newest - olderMax)) return undefined
   return `kubelet ${kubeletVersion} does not fit this cluster: install one of 1.${newest - olderMax} to 1.${newest}`
 }

@@ -63,7 +63,7 @@ function placeNew(call: Call, object: ApiObject): void {
 export function* createObject(registry: Registry, call: Call, object: ApiObject, dryRun: boolean): Flow<Reply> {
   yield* registry.admission.admit({ operation: 'CREATE', call, object, old: undefined, dryRun })
   placeNew(call, object) // A webhook may have changed it.
-  dropGatedFields(registry.schemas, registry.gates, call.resource.kind, object)
+  dropGatedFields(registry.schemas, registry.gates, call.resource.kind, object, undefined, registry.later.noteGate)
   const isGenerated = !object.metadata.name && !!object.metadata.generateName
   for (let tries = 1; ; tries++) {
     const candidate = isGenerated ? cloneJson(object) : object

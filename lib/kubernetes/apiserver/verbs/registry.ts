@@ -4,9 +4,11 @@ import type { Joins } from '../../../runtime/actor/index.js'
 import type { AdmissionChain } from '../admission/admission.js'
 import type { Scheme } from '../apply/versions.js'
 import type { Authorizing } from '../authorization/authorizer.js'
+import type { LaterFeatures } from '../resources/later-features.js'
 import type { Storage } from '../storage/storage.js'
 
 export interface Registry extends Storage, Scheme {
+  readonly later: LaterFeatures
   readonly admission: AdmissionChain
   /** An update that creates its object is authorized once more, as a creation. */
   readonly authorization: Authorizing

@@ -148,10 +148,15 @@ function checkVersion({ resource, target }: Call, { metadata: meta }: ApiObject,
   } else if (expected !== String(revision)) throw errors.conflict(resource.groupResource, target.name)
 }
 
-function prepare({ ctx, schemas, gates }: Registry, { resource, target }: Call, object: ApiObject, old: ApiObject): readonly FieldError[] {
+function prepare(
+  { ctx, schemas, gates, later }: Registry,
+  { resource, target }: Call,
+  object: ApiObject,
+  old: ApiObject
+): readonly FieldError[] {
   const { kind } = resource
   const judgement: Judgement = {
-    gates: dropGatedFields(schemas, gates, kind, object, old),
+    gates: dropGatedFields(schemas, gates, kind, object, old, later.noteGate),
     comparable: (stored, made) => (kind.schema === undefined ? withSpellingOf(schemas, kind.schemaName, stored, made) : stored)
   }
   if (target.subresource === 'status') {

@@ -22,7 +22,7 @@ export interface NodeArgs {
 
 const rangeOf = (prefix: string): string => (familyOf(prefix) === 'IPv4' ? `${prefix}.0/24` : `${prefix}/64`)
 
-/** `port`: of its HTTPS server; absent: it has none. */
+/** `version`: of Kubernetes, as `1.34`. `port`: of its HTTPS server; absent: it has none. */
 export function nodeFacts(args: NodeArgs, kubelet: { readonly version: string; readonly port?: number }): NodeFacts {
   const { node, podPrefix, twinPrefix, runtime = 'stand-in' } = args
   const hostIp = nodeAddressIn(podPrefix)
@@ -33,11 +33,12 @@ export function nodeFacts(args: NodeArgs, kubelet: { readonly version: string; r
     clusterDns: args.clusterDns ?? hostIp,
     podCidrs: [podPrefix, twinPrefix ?? []].flat().map(rangeOf),
     ...kubelet,
+    version: `v${kubelet.version}.0-kabuki`,
     capacity: { ...capacityDefault, ...args.capacity },
     labels: args.labels ?? {},
     taints: args.taints ?? [],
     isOfCloud: args.isOfCloud === true,
-    runtime: runtime === 'runc' ? `runc://${args.runc?.version ?? 'unknown'}` : `kabuki-${runtime}://1.34`,
+    runtime: runtime === 'runc' ? `runc://${args.runc?.version ?? 'unknown'}` : `kabuki-${runtime}://${kubelet.version}`,
     ...(runtime === 'runc' && { hasRunc: true }),
     machine: args.runc,
     ids: { machine: node, system: node, boot: node }

@@ -3,6 +3,7 @@
 import type { GrpcHealthAnswer } from '../../../io/grpc-health/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
+import { versionOf } from '../../gates/index.js'
 import { goDuration } from '../crash-back-off.js'
 import type { PodHost } from '../pod-host.js'
 import { answerGraceMs, type HandlerOutcome } from './handler-outcome.js'
@@ -24,7 +25,11 @@ const serving = 1
 
 export function* probeGrpc(host: PodHost, target: GrpcTarget): Flow<HandlerOutcome> {
   const { address, port, timeoutMs } = target
-  const outcome = yield* ask(host.health, timeoutMs + answerGraceMs, 'check', { ...target, from: host.facts.hostIp })
+  const outcome = yield* ask(host.health, timeoutMs + answerGraceMs, 'check', {
+    ...target,
+    from: host.facts.hostIp,
+    userAgent: `kube-probe/${versionOf(host.gates)}`
+  })
   if (outcome.ok) return healthOutcome(outcome.value)
   const within = goDuration(timeoutMs)
   // Upstream dials until the time is over, and then says this, whatever kept it from a connection.

@@ -6,6 +6,7 @@
 import type { FetchResponse } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { getOwn, percentEncoded, setOwn, utf8Text } from '../../../runtime/std/index.js'
+import { defaultVersion, versionOf } from '../../gates/index.js'
 import type { Handler } from '../../kinds/index.js'
 import type { PodHost } from '../pod-host.js'
 import { answerGraceMs, failureText, type HandlerOutcome } from './handler-outcome.js'
@@ -30,7 +31,7 @@ export function* probeHttp(
 ): Flow<HandlerOutcome> {
   const path = get.path === undefined || get.path === '' ? '/' : get.path
   const first = { scheme: get.scheme === 'HTTPS' ? 'https' : 'http', host: address, port, path: plainPath(path) }
-  const headers = probeHeaders(get.httpHeaders ?? [], purpose)
+  const headers = probeHeaders(get.httpHeaders ?? [], purpose, versionOf(host.gates))
   const deadlineMs = host.ctx.nowMs + timeoutMs
   let url: ProbeUrl = first
   for (let followed = 0; ; followed++) {
@@ -75,7 +76,8 @@ function judged({ status, body }: FetchResponse): HandlerOutcome {
 
 export function probeHeaders(
   given: readonly { readonly name: string; readonly value: string }[],
-  purpose: 'probe' | 'lifecycle'
+  purpose: 'probe' | 'lifecycle',
+  version = defaultVersion
 ): Record<string, string | readonly string[]> {
   const headers: Record<string, string | readonly string[]> = {}
   for (const { name, value } of given) {
@@ -84,7 +86,7 @@ export function probeHeaders(
     // Go's client sends each value as a field of its own, but only the first of these two.
     else if (key !== 'host' && key !== 'user-agent') setOwn(headers, key, [getOwn(headers, key) ?? [], value].flat())
   }
-  headers['user-agent'] ??= `kube-${purpose}/1.34`
+  headers['user-agent'] ??= `kube-${purpose}/${version}`
   headers.accept ??= '*/*'
   // Who gives one of these empty wants none.
   for (const key of ['user-agent', 'accept', 'host']) if (headers[key] === '') delete headers[key]

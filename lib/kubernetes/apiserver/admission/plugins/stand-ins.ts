@@ -1,6 +1,7 @@
 // StandIns: kabuki's own, in a cluster that other machines can join. A kubelet from outside cannot pass for one of kabuki's nodes, and must
 // have a version that fits. One of kabuki's nodes that comes while real ones are expected has its taint from the start.
 
+import type { Gates } from '../../../gates/index.js'
 import { type CertificateSigningRequest, type Node, parseRequest } from '../../../kinds/index.js'
 import { isOwnNodeName, standInLabel } from '../../../names/index.js'
 import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
@@ -23,9 +24,9 @@ export const standIns: Plugin = {
     node.metadata.annotations = annotations
     node.spec = { ...node.spec, taints }
   },
-  validate(_reader, admission) {
+  validate({ gates }, admission) {
     if (admission.call.inside) return
-    const why = admission.call.target.resource === 'nodes' ? faultOfNode(admission) : faultOfRequest(admission)
+    const why = admission.call.target.resource === 'nodes' ? faultOfNode(admission, gates) : faultOfRequest(admission, gates)
     if (why !== undefined) throw refusal(admission, why)
   }
 }
@@ -35,21 +36,21 @@ const faultOfName = (name: string): string | undefined =>
     ? `names such as ${name} are those of kabuki's own nodes: join under another, with kubeadm join --node-name`
     : undefined
 
-function faultOfNode({ call, object, old }: Admission): string | undefined {
+function faultOfNode({ call, object, old }: Admission, gates: Gates): string | undefined {
   const name = nodeOfUser(call.user)
   if (name === undefined) return undefined
   const [node, before] = [object as Node, old as Node | undefined]
   if (node.metadata.labels?.[standInLabel] !== before?.metadata.labels?.[standInLabel])
     return `the label ${standInLabel} is kabuki's to give`
   const version = node.status?.nodeInfo?.kubeletVersion
-  return faultOfName(name) ?? (version === before?.status?.nodeInfo?.kubeletVersion ? undefined : skewFault(version ?? ''))
+  return faultOfName(name) ?? (version === before?.status?.nodeInfo?.kubeletVersion ? undefined : skewFault(version ?? '', gates))
 }
 
 /** The first thing that a kubelet writes: refused here, it has changed nothing, and kubeadm does not report that it has joined. */
-function faultOfRequest({ call, object }: Admission): string | undefined {
+function faultOfRequest({ call, object }: Admission, gates: Gates): string | undefined {
   const { signerName, request } = (object as CertificateSigningRequest).spec
   const asked = parseRequest(request)
   if (signerName !== 'kubernetes.io/kube-apiserver-client-kubelet' || !asked.ok) return undefined
   const [ofName] = asked.commonNames.flatMap(name => faultOfName(name.replace(/^system:node:/, '')) ?? [])
-  return ofName ?? skewFault(/^kubelet\/(\S+)/.exec(call.userAgent)?.[1] ?? '')
+  return ofName ?? skewFault(/^kubelet\/(\S+)/.exec(call.userAgent)?.[1] ?? '', gates)
 }

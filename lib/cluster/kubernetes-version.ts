@@ -1,0 +1,27 @@
+// Kubernetes version: which one a cluster starts with. An option goes before the environment, and that before what its data directory remembers.
+
+import { defaultVersion, type KubernetesVersion, parseVersion, upgradeRefusal, versionVariable } from '../kubernetes/gates/index.js'
+import type { ClusterOptions } from './cluster-options.js'
+import { readFacts } from './data-dir.js'
+
+/** Returns undefined if the variable is unset or empty. Throws an Error if it names no version. */
+export function versionInEnvironment(): KubernetesVersion | undefined {
+  const text = process.env[versionVariable]?.trim()
+  try {
+    return text ? parseVersion(text) : undefined
+  } catch (error) {
+    throw new Error(`${versionVariable}: ${(error as Error).message}`)
+  }
+}
+
+/** Only reads. Throws an Error that says what to do. */
+export function versionToStart({ kubernetesVersion, dataDir, etcd }: ClusterOptions): KubernetesVersion {
+  const wanted = kubernetesVersion ?? versionInEnvironment()
+  const facts = dataDir === undefined ? undefined : readFacts(dataDir)
+  if (facts === undefined) return wanted ?? defaultVersion
+  const stored = String(facts.kubernetesVersion ?? defaultVersion)
+  // The data of a real etcd is not in this directory. Its record decides (members/record.ts).
+  const refusal = etcd === undefined ? upgradeRefusal(stored, wanted ?? stored) : undefined
+  if (refusal !== undefined) throw new Error(`${dataDir} ${refusal}. For a new cluster, choose another --data-dir`)
+  return wanted ?? parseVersion(stored)
+}

@@ -1,0 +1,16 @@
+// Stored version: the server writes its version of Kubernetes into the store before it writes anything else.
+
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { defaultVersion, versionKey, versionOf } from '../../gates/index.js'
+import type { Storage } from '../storage/storage.js'
+
+const writeTimeoutMs = 5_000
+const retryMs = 200
+
+export function* storeVersion({ ctx, gates, store }: Storage): Flow<void> {
+  const kubernetesVersion = versionOf(gates)
+  if (kubernetesVersion === defaultVersion) return
+  const put = { type: 'put', key: versionKey, value: new TextEncoder().encode(JSON.stringify({ kubernetesVersion })) } as const
+  while (!(yield* store.txn({ compares: [], success: [put], failure: [] }, ctx.nowMs + writeTimeoutMs, true)).outcome.ok)
+    yield* sleep('real', retryMs)
+}
