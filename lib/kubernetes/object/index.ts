@@ -53,6 +53,7 @@ export {
   keepTimes,
   lessened,
   managerOfAgent,
+  sorted as sortedEntries,
   statedEntries,
   type TypedBy,
   updateManagedFields,

@@ -119,6 +119,12 @@ export const knownOfFields: readonly Known[] = [
     why: 'upstream counts a change of this field before it drops the field; the stored slice is the same'
   },
 
+  {
+    at: / ResourceSlice\.spec\..*, a no-op/,
+    is: /^object\.metadata\.generation: \d+ \| \d+$/,
+    why: 'upstream raises the generation of a ResourceSlice before it drops the fields of a closed gate; the stored spec is the same'
+  },
+
   // Timing.
   {
     at: /CustomResourceDefinition\.spec\.(names|conversion)/,

@@ -33,7 +33,7 @@ export interface Outcome {
   readonly last: number
   /** Whether upstream accepted the valid value. */
   readonly tookValid: boolean
-  /** Whether the last step changed nothing upstream, except for `managedFields`. */
+  /** Whether the last step changed nothing upstream, except for `managedFields` and `generation`. */
   readonly isNoOp: boolean
   /** What the servers showed after the last step, if it differs. */
   readonly views?: Pair<unknown>
@@ -113,7 +113,10 @@ class Side {
   }
 
   get isNoOp(): boolean {
-    const [before, after] = this.#lastChange?.map(object => withValue(object, ['metadata', 'managedFields'], undefined)) ?? []
+    const [before, after] =
+      this.#lastChange?.map(object =>
+        ['managedFields', 'generation'].reduce((rest, name) => withValue(rest, ['metadata', name], undefined), object)
+      ) ?? []
     return before !== undefined && areAlike(before, after)
   }
 

@@ -2,7 +2,7 @@
 //
 // As k8s.io/apimachinery/pkg/util/managedfields/scalehandler.go.
 
-import { type FieldSet, hasPath, isSameManager, lessened, type ManagedFieldsEntry } from '../../object/index.js'
+import { type FieldSet, hasPath, isSameManager, lessened, type ManagedFieldsEntry, sortedEntries } from '../../object/index.js'
 
 const ofScale = ['spec', 'replicas']
 
@@ -28,12 +28,11 @@ export function entriesOfParent(
 ): ManagedFieldsEntry[] {
   const owners = scale.filter(entry => owns(entry, ofScale)).map(entry => ({ ...entry, apiVersion, fieldsV1: setOf(path) }))
   const kept = parent.flatMap(entry => {
-    if (!owns(entry, path)) return [entry]
-    const owner = owners.find(other => isSameManager(other, entry))
-    if (owner === undefined) return lessened(entry, setOf(path))
-    return [entry]
+    // As upstream, a manager keeps the replicas while it owns anything of the scale, even an empty spec.
+    const keeps = !owns(entry, path) || scale.some(other => isSameManager(other, entry))
+    return keeps ? [entry] : lessened(entry, setOf(path))
   })
   // As upstream, an entry that a scale adds has no time.
   const added = owners.filter(owner => !kept.some(entry => isSameManager(owner, entry))).map(({ time: _time, ...entry }) => entry)
-  return [...kept, ...added]
+  return sortedEntries([...kept, ...added])
 }

@@ -25,6 +25,7 @@ const withEnv = {
   template: { spec: container({ env: [{ name: 'A', value: '' }] }) }
 }
 const named = (more: object = {}) => ({ metadata: { name: 'x' }, ...more })
+const scaling = (spec: object) => apply('one', named({ apiVersion: 'autoscaling/v1', kind: 'Scale', spec }), '/scale')
 const balancer = post(service('x', { type: 'LoadBalancer', ports: [{ port: 80, nodePort: 30_020 }] }))
 const autoscaler = (spec: object) =>
   named({ spec: { maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'A', name: 'a' }, ...spec } })
@@ -57,6 +58,7 @@ export const updateCases: readonly Case[] = [
   ['a collision count stays', 'deployments', [web, ...[0, null].map(value => merge({ status: { collisionCount: value } }, '/status'))], { status: 422 }],
   ['a status keeps the template generation', 'daemonsets', [post({ ...deployment('x'), kind: 'DaemonSet' }), merge({ metadata: { annotations: null } }, '/status')], { 'metadata.annotations': { 'deprecated.daemonset.template.generation': '1' } }],
   ['an overhead is not rounded', 'runtimeclasses', [post(named({ handler: 'a', overhead: { podFixed: { cpu: '100u' } } }))], { 'overhead.podFixed.cpu': '100u' }],
+  ['the applier of a scale keeps the replicas with an empty spec', 'deployments', [web, merge({ spec: { replicas: 2 } }), scaling({ replicas: 2 }), scaling({}), merge({})], { 'metadata.managedFields.0.manager': 'one' }],
   ['a scale has valid metadata', 'deployments', [web, merge({ metadata: { labels: { '-': '' } } }, '/scale')], { status: 422 }],
   ['a node port follows the name of its port', 'services', [balancer, merge({ spec: { ports: [{ port: 81 }] } })], { 'spec.ports.0.nodePort': 30_020 }],
   ['a node port outlives its allocation', 'services', [balancer, merge({ spec: { allocateLoadBalancerNodePorts: false } })], { 'spec.ports.0.nodePort': 30_020 }],
