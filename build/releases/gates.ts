@@ -47,7 +47,7 @@ function* libraryGates(version: KubernetesVersion): Generator<[string, Spec]> {
 
 function readNeeds(version: KubernetesVersion): Map<string, string> {
   const code = readSource(version, 'k8s.io/kubernetes/pkg/features/kube_features.go').replace(/\/\/.*/g, '')
-  const table = /^var defaultKubernetesFeatureGateDependencies .*?\n(.*?)^\}/ms.exec(code)?.[1]?.replace(/\w+\./g, '') ?? ''
+  const table = /^var defaultKubernetesFeatureGateDependencies .*?\n(.*?)^\}/ms.exec(code)?.[1]?.replace(/\w+[.(]/g, '') ?? ''
   return new Map(
     [...table.matchAll(/(\w+): +\{([^}]*)\}/g)].map(([, name = '', needs = '']) => [name, needs.match(/\w+/g)?.join(' ') ?? ''])
   )

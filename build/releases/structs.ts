@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import type { KubernetesVersion } from '../../lib/kubernetes/gates/index.js'
 import { type ApiType, type ApiTypes, type Facts, modelName, packagePath, shortPackage } from '../schemas/api-table.js'
 import { inlinedFields, ownForms } from '../schemas/models.js'
-import { sourcePath } from './source.js'
+import { readSource, sourcePath } from './source.js'
 
 interface Documented {
   readonly properties?: Readonly<Record<string, Documented>>
@@ -55,7 +55,7 @@ function readPackage(version: KubernetesVersion, short: string): ApiTypes {
     for (const [, comment = '', name = '', body, other] of code.matchAll(
       /^((?:\/\/.*\n)*)type (\w+) (?:struct ?\{(?:\}|([\s\S]*?)^\})|((?:= )?\S+))/gm
     )) {
-      const values = /^\/\/ \+(k8s:)?enum$/m.test(comment) ? enumOf(name, codes.join()) : undefined
+      const values = /^\/\/ \+(k8s:)?enum$/m.test(comment) ? enumOf(name, codes.join(), version) : undefined
       types.set(`${short}.${name}`, { facts: { type: other && qualify(other), enum: values }, fields: fieldsOf(body ?? '', qualify) })
     }
   }
@@ -69,9 +69,11 @@ function qualifierOf(code: string, own: string): (type: string) => string {
   return type => type.replace(/\b(?:(\w+)\.)?([A-Z]\w*)/g, (_, from, name) => `${from === undefined ? own : imports.get(from)}.${name}`)
 }
 
-function enumOf(name: string, code: string): string {
-  const constants = code.matchAll(new RegExp(`^\\s*(?:const )?\\w+ +(?:${name} += |= ${name}\\()"(.*?)"`, 'gm'))
-  return [...new Set([...constants].map(([, value]) => value))].sort().join('|')
+/** A constant has a literal, or the value of a constant of the core group. */
+function enumOf(name: string, code: string, version: KubernetesVersion): string {
+  const constants = code.matchAll(new RegExp(`^\\s*(?:const )?\\w+ +(?:${name} += |= ${name}\\()(?:"(.*?)"|v1\\.(\\w+))`, 'gm'))
+  const ofCore = (other = '') => new RegExp(`\\t${other} .*= "(.*?)"`).exec(readSource(version, 'k8s.io/api/core/v1/types.go'))?.[1]
+  return [...new Set([...constants].map(([, value, other]) => value ?? ofCore(other)))].sort().join('|')
 }
 
 function fieldsOf(body: string, qualify: (type: string) => string): Map<string, Facts> {

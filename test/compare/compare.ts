@@ -54,7 +54,7 @@ async function run(): Promise<boolean> {
   const fields = only?.includes('fields') === false ? [] : fieldTrials(selection)
   const rollouts = only?.includes('rollouts') === false ? [] : rolloutTrials(selection)
   if (!draws && [requests, controllers, fields, rollouts].flat().length === 0) throw new Error('--only, --kind and --field select nothing')
-  requirePrograms()
+  requirePrograms(controllers.length + rollouts.length > 0)
   if (draws || requests.length > 0) await compareApiServers(report, requests, draws ? drawing : undefined)
   if (controllers.length > 0) await compareClusters(report, controllers)
   if (fields.length > 0) await compareTrials(report, fields, 'startApiServers')

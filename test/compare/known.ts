@@ -44,7 +44,13 @@ export const known: readonly Known[] = [
   {
     at: /^new-server/,
     is: /^\[kube-system\/(apiserver-\w+|kube-apiserver-legacy-service-account-token-tracking)\]: .* \| absent$/,
-    why: 'Leases that identify API servers, and the tracking of old tokens, serve upgrades between versions, which kabuki does not have'
+    why: 'Leases that identify API servers, and the tracking of old tokens, serve API servers of different versions side by side, which kabuki refuses'
+  },
+
+  {
+    at: /^openapi/,
+    is: /\.(items|additionalProperties)\.default: (\{\} \| absent|absent \| (""|0))$|\]\.x-kubernetes-unions: .* \| absent$/,
+    why: "upstream's releases disagree about zero defaults of items, which cannot be left out anyway; no server or client acts on unions"
   },
 
   // Pods have loopback addresses here.

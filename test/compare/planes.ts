@@ -15,12 +15,12 @@ import { onBoth, type Pair, Server } from './server.js'
 import { version } from './version.js'
 
 const kabuki = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
-const programs = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler']
 const startMsMax = 180_000
 const serviceRange = '--service-cluster-ip-range=10.96.0.0/16'
 
 /** Throws an Error that says what to install. */
-export function requirePrograms(): void {
+export function requirePrograms(hasControllers: boolean): void {
+  const programs = ['etcd', 'kube-apiserver', ...(hasControllers ? ['kube-controller-manager', 'kube-scheduler'] : [])]
   const folders = (process.env.PATH ?? '').split(delimiter)
   const missing = programs.filter(name => !folders.some(folder => existsSync(join(folder, name))))
   const advice = 'conda-forge has Kubernetes 1.34 as kubernetes-server, and Debian has etcd-server'

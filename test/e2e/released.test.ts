@@ -14,6 +14,7 @@ import { gunzipSync } from 'node:zlib'
 import { Etcd3 } from 'etcd3'
 import t, { type Test } from 'tap'
 import * as kabuki from '../../lib/index.js'
+import { kubernetesVersions, latestVersion } from '../../lib/kubernetes/gates/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import * as actors from '../../lib/system/door/index.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
@@ -258,3 +259,23 @@ t.test('9facf667: a trace', async t => {
   t.strictSame(['actor', 'object', 'load', 'note'].map(count), [674, 539, 1284, 14])
   t.ok(count('message') > 0)
 })
+
+// Upgrades -------------------------------------------------------------------------------------------------
+
+for (const release of ['fcfb5f8', 'f9b3146d', '9facf667'] as const) {
+  t.test(`${release}: upgraded step by step to the latest Kubernetes`, release === '9facf667' ? { timeout: 600_000 } : rarely, async t => {
+    const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-released-'))
+    t.teardown(() => rmSync(folder, { recursive: true, force: true }))
+    execFileSync('tar', ['-xzf', path.join(released, release, 'data.tar.gz'), '-C', folder])
+    for (const version of kubernetesVersions.slice(1)) {
+      await t.test(version, { timeout: 300_000 }, async t => {
+        const cluster = await TestCluster.up({ dataDir: path.join(folder, 'data'), args: ['--nodes=2', `--kubernetes-version=${version}`] })
+        t.teardown(() => cluster.end())
+        t.equal((await cluster.get('node', 'worker-1')).status.nodeInfo.kubeletVersion, `v${version}.0-kabuki`)
+        if (release === 'fcfb5f8') return holds(t, cluster)
+        await holdsShop(t, cluster, release)
+        if (version === latestVersion) await holdsVolumes(t, cluster)
+      })
+    }
+  })
+}

@@ -32,7 +32,7 @@ export function buildDocuments(
   for (const name of new Set(kinds.filter(kind => kind.plural !== '').map(documentOf))) {
     const own = operations.filter(operation => operation.document === name)
     const roots = new Set(own.flatMap(operation => [...modelsOfOperation(operation, models)]))
-    for (const kind of kinds.filter(candidate => documentOf(candidate) === name)) {
+    for (const kind of kinds.filter(candidate => candidate.plural !== '' && documentOf(candidate) === name)) {
       for (const model of [kind.schemaName, `${kind.schemaName}List`]) if (models.byName.has(model)) roots.add(model)
     }
     documents.set(name, buildDocument(own, closure(models, roots), models, gvks))

@@ -22,6 +22,30 @@ function objectShown({ metadata: { managedFields: _, ...metadata }, ...object }:
   return { metadata, ...object, ...(object.rules?.length > 0 && { rules: rightsOf(object.rules) }) }
 }
 
+/** All that a document says about the fields of its API's types, except for descriptions, and which methods each of its resources has. */
+function fieldsShown({ components, paths }: any): unknown {
+  const models = Object.entries<any>(components.schemas).filter(([name]) => !name.includes('.apimachinery.') || name.endsWith('Meta'))
+  const shown = (key: string, value: any) => {
+    if (key === 'description' && typeof value === 'string') return undefined
+    if (key === 'required' && Array.isArray(value)) return value.toSorted()
+    // A reference means the same with and without `allOf` around it.
+    return value?.allOf?.length === 1 ? { ...value, ...value.allOf[0], allOf: undefined } : value
+  }
+  const resources = Object.keys(paths).filter(path => !/\/watch\/|\/$/.test(path))
+  return {
+    ...by(
+      models,
+      ([name]) => name,
+      ([, model]) => JSON.parse(JSON.stringify(model, shown))
+    ),
+    ...by(resources, String, path =>
+      Object.keys(paths[path])
+        .filter(key => key !== 'parameters')
+        .sort()
+    )
+  }
+}
+
 export const documentStories: readonly Story[] = [
   {
     name: 'new-server',
@@ -43,5 +67,15 @@ export const documentStories: readonly Story[] = [
         await s.get(path)
       await s.get('/.well-known/openid-configuration')
     }
+  },
+  {
+    name: 'openapi',
+    async play(s) {
+      for (const path of versions) await s.view(`/openapi/v3${path}`, fieldsShown)
+    }
+  },
+  {
+    name: 'gates',
+    play: s => s.view('/metrics', (text: string) => by(text.match(/^kubernetes_feature_enabled.*/gm) ?? [], String, Boolean))
   }
 ]

@@ -6,7 +6,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { apiVersionOf } from '../../kinds/index.js'
-import { type ApiObject, cloneJson, errors, readJson, type StatusError, writeJson } from '../../object/index.js'
+import { type ApiObject, cloneJson, errors, readJson, type StatusError, withZeros, writeJson } from '../../object/index.js'
 import { callWebhook, type Egress } from '../remote/call.js'
 import { statusFault } from '../remote/following.js'
 import type { Resource } from '../resources/catalogue.js'
@@ -80,7 +80,7 @@ export function* prepareCacher(egress: Egress, resource: Resource, cacher: Cache
 export function* storedAs(egress: Egress, resource: Resource, object: ApiObject): Flow<ApiObject> {
   const { convert, stored, apiVersion } = resource
   if (convert === undefined) return resource.withZeros(object)
-  if (stored.schema === undefined) return egress.catalogue.of(stored).withZeros(convert.toStored(object))
+  if (stored.schema === undefined) return withZeros(egress.catalogue.schemas, stored.schemaName, convert.toStored(object))
   const wanted = apiVersionOf(stored)
   if (convert.webhook === undefined || apiVersion === wanted) return convert.toStored(object)
   const [converted] = yield* convertAll(egress, resource, [{ ...object, apiVersion }], wanted)

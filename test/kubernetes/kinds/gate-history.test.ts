@@ -1,0 +1,38 @@
+// The history of gates: what each version has on, and what users may change there.
+
+import t from 'tap'
+import { decideGates, gatesOf, kubernetesVersions, parseVersion, switchesOf, upgradeRefusal } from '../../../lib/kubernetes/gates/index.js'
+
+t.test('versions as people write them', async t => {
+  for (const text of ['1.36', 1.36, 'v1.36', 'V1.36.2', ' 1.36.x\r']) t.equal(parseVersion(text), '1.36')
+  t.equal(parseVersion('Latest'), kubernetesVersions.at(-1))
+  for (const text of ['', '36', '1.3', '1.360', '2.36', '1,36', null]) t.throws(() => parseVersion(text), /choose 1\.34, /)
+})
+
+t.test('a gate is on from the version that turns it on, and stays on when it is removed', async t => {
+  const versionsWith = gate => kubernetesVersions.filter(kubernetesVersion => gatesOf({ kubernetesVersion }).has(gate))
+  t.equal(versionsWith('ImageVolume')[0], '1.35')
+  t.equal(versionsWith('MaxUnavailableStatefulSet')[0], '1.37')
+  t.strictSame(versionsWith('AuthorizeNodeWithSelectors'), kubernetesVersions)
+})
+
+t.test('what each version says about a switch', async t => {
+  const table = [
+    ['1.35', 'ImageVolume=false', /^$/],
+    ['1.35', 'JobManagedBy=false', /feature is locked to true/],
+    ['1.34', 'EnvFiles=true', /always off in kabuki's 1.34: --kubernetes-version 1.35 has it on/],
+    ['1.34', 'ConstrainedImpersonation=true', /unrecognized feature gate: .*new in Kubernetes 1.35/],
+    ['1.37', 'AuthorizeNodeWithSelectors=true', /unrecognized feature gate: .*no longer/],
+    ['1.37', 'GenericWorkload=true', /^feature gate GenericWorkload is always off in kabuki$/],
+    ['1.36', 'ContainerRestartRules=false', /RestartAllContainersOnContainerExits is enabled, but depends on .*\[ContainerRestartRules\]/],
+    ['1.37', 'constructor=true', /^unrecognized feature gate: constructor$/]
+  ] as const
+  for (const [kubernetesVersion, text, said] of table) {
+    const { refused, idle } = decideGates({ kubernetesVersion, featureGates: switchesOf(text) })
+    t.match([...refused, ...idle].join(), said, `${kubernetesVersion} ${text}`)
+  }
+})
+
+t.test('data of a version that this kabuki lacks is refused', async t => {
+  t.match(upgradeRefusal('1.99', '1.99'), /install a newer kabuki/)
+})
