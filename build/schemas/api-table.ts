@@ -1,7 +1,7 @@
 // API table: reads and writes `api.txt`, the facts about the Go types of upstream's API in every version.
 //
 // A line is a type, or an indented field of the type above it. After the name come its facts, each a word or `word=value`.
-// `since` and `until` name the first and the last version of which the line is true. docs/contributing/releases.md lists the other facts.
+// `since` and `until` name the first and the last version of which the line is true. docs/contributing/schemas.md lists the other facts.
 
 import { readFileSync } from 'node:fs'
 import { type KubernetesVersion, kubernetesVersions, latestVersion, minorOf } from '../../lib/kubernetes/gates/index.js'
