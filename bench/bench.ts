@@ -30,6 +30,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   api: async () => (await import('./api.js')).api,
   'api-upstream': async () => (await import('./api-upstream.js')).apiUpstream,
   checkout: async () => (await import('./checkout.js')).checkout,
+  versions: async () => (await import('./checkout.js')).versions,
   failover: async () => (await import('./failover.js')).failover,
   machines: async () => (await import('./machines.js')).machines,
   elections: async () => (await import('./elections.js')).elections,

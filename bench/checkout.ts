@@ -1,4 +1,4 @@
-// checkout: the start and the requests of `api`, beside those of another checkout, to tell differences of a few percent.
+// checkout: the start and the requests of `api`, beside those of another checkout or version, to tell differences of a few percent.
 //
 // Whole runs of one commit differ by a quarter on a shared machine. So both clusters are up at once and take short turns, each turn gives one
 // ratio, and the figure is their median. Clusters are started anew for each round, since each compiles its code a little differently.
@@ -33,14 +33,25 @@ export const checkout: Scenario = {
   marks: [],
   async run({ against }) {
     if (against === undefined) throw new Error('name a checkout that is built: npm run bench -- --against ../before')
-    const starts: Pair<() => Promise<ClusterProcess>> = [() => ClusterProcess.start(), () => ClusterProcess.startBy(commandOf(against), [])]
-    const turns = new Map<string, Pair<number>[]>(['start', ...Object.keys(verbs)].map(name => [name, []]))
-    for (let round = 0; round < rounds; round++) {
-      for (let turn = 0; turn < startsPerRound; turn++) turns.get('start')?.push(await inTurn(starts, round + turn, readyMs))
-      await requestRound(await inTurn(starts, round, start => start()), turns)
-    }
-    return [...turns].map(([name, pairs]) => figureOf(name, pairs))
+    return sideBySide([() => ClusterProcess.start(), () => ClusterProcess.startBy(commandOf(against), [])])
   }
+}
+
+export const versions: Scenario = {
+  name: 'versions',
+  what: 'starts and requests of the latest Kubernetes, in short turns; peer: 1.34',
+  marks: [],
+  run: () =>
+    sideBySide([() => ClusterProcess.start(['--kubernetes-version=latest']), () => ClusterProcess.start(['--kubernetes-version=1.34'])])
+}
+
+async function sideBySide(starts: Pair<() => Promise<ClusterProcess>>): Promise<Figure[]> {
+  const turns = new Map<string, Pair<number>[]>(['start', ...Object.keys(verbs)].map(name => [name, []]))
+  for (let round = 0; round < rounds; round++) {
+    for (let turn = 0; turn < startsPerRound; turn++) turns.get('start')?.push(await inTurn(starts, round + turn, readyMs))
+    await requestRound(await inTurn(starts, round, start => start()), turns)
+  }
+  return [...turns].map(([name, pairs]) => figureOf(name, pairs))
 }
 
 async function readyMs(start: () => Promise<ClusterProcess>): Promise<number> {

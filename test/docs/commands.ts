@@ -26,6 +26,7 @@ const envtestFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
     '--enable-admission-plugins': 'admission plugins to turn on; one that is not built is refused',
     '--etcd-servers': 'required: the `etcd` below, or a real one',
     '--insecure-port': 'must be 0: the API is served over TLS only',
+    '--kubernetes-version': 'the [version](versions.md) that it serves; default: `KABUKI_KUBERNETES_VERSION`, or 1.34',
     '--nodes': 'how many nodes run pods, up to 100; default: `KABUKI_NODES`, or 0',
     '--plain': 'no controllers and no nodes, as in envtest',
     '--secure-port': 'the port of the API, which must be free; default: 6443',
