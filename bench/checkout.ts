@@ -42,7 +42,7 @@ export const versions: Scenario = {
   what: 'starts and requests of the latest Kubernetes, in short turns; peer: 1.34',
   marks: [],
   run: () =>
-    sideBySide([() => ClusterProcess.start(['--kubernetes-version=latest']), () => ClusterProcess.start(['--kubernetes-version=1.34'])])
+    sideBySide([() => ClusterProcess.start('--kubernetes-version=latest'), () => ClusterProcess.start('--kubernetes-version=1.34')])
 }
 
 async function sideBySide(starts: Pair<() => Promise<ClusterProcess>>): Promise<Figure[]> {
