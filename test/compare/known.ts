@@ -77,7 +77,7 @@ export const known: readonly Known[] = [
 
   // Races, which either side may win.
   {
-    at: /^deployment-rollout: the first new pod$/,
+    at: /^deployment-(rollout: the first new pod|stuck: stuck)$/,
     is: /conditions\[Progressing\]\.(reason: "(NewReplicaSetCreated|ReplicaSetUpdated)"|message: "(Created new replica set|.* is progressing))/,
     why: 'which of these two a Deployment says last depends on whether its controller sees its own status before that of the new ReplicaSet'
   },

@@ -93,7 +93,7 @@ class Run {
 /** `fields: v1 Pod.spec.hostname: empty by apply to status` */
 function placeOf(trial: Trial, { isNoOp }: Outcome): string {
   const { value, method, subresource } = trial.steps.at(-1) ?? { ...trial.creation, method: 'create', subresource: '' }
-  const remark = isNoOp && isInAtomic(trial.subject.schema, trial.field.path) ? ', a no-op in an atomic value' : ''
+  const remark = isNoOp ? `, a no-op${isInAtomic(trial.subject.schema, trial.field.path) ? ' in an atomic value' : ''}` : ''
   return `${trial.countsRevisions ? 'rollouts' : 'fields'}: ${titleOf(trial)}: ${value} by ${method}${subresource && ` to ${subresource}`}${remark}`
 }
 
