@@ -76,7 +76,7 @@ export class StatusWriter {
   }
 
   *#write(): Flow<void> {
-    while (this.#stale && !this.#gone) {
+    while (this.#stale && !this.#gone && this.#held === undefined) {
       this.#stale = false
       const status = this.#status()
       const changes = status && statusPatch(this.#pod.status ?? {}, status)
