@@ -42,7 +42,7 @@ export const curl: Image = {
 }
 /** The tools that the guide to debugging DNS uses. */
 export const dnsutils = shell(
-  ['registry.k8s.io/jessie-dnsutils', 'registry.k8s.io/dnsutils', 'docker.io/tutum/dnsutils'],
+  ['registry.k8s.io/jessie-dnsutils', 'registry.k8s.io/glibc-dns-testing', 'registry.k8s.io/dnsutils', 'docker.io/tutum/dnsutils'],
   ['sleep', 'infinity']
 )
 /** The shell that drivers' tests run in this image. Its plugin is not there: kubelets take none. */

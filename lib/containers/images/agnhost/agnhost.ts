@@ -3,9 +3,11 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ShellFiles } from '../../shell/index.js'
+import { osRelease } from '../os-release.js'
 import type { Image, Process, Running } from '../program.js'
 import { ending } from '../web/answers.js'
 import { inClusterClient, issuerDiscovery } from './api-clients.js'
+import { certificateFile } from './certificate.js'
 import { connect, dnsServerList, dnsSuffix, entrypointTester, etcHosts, logsGenerator } from './commands.js'
 import { portForwardTester, tcpReset } from './connections.js'
 import { conversionWebhook } from './conversion-webhook.js'
@@ -67,7 +69,7 @@ const users: ShellFiles = {
   '/etc/group': 'root:x:0:\nuser-defined-in-image:x:1000:\ngroup-defined-in-image:x:50000:user-defined-in-image\n'
 }
 
-export const agnhost = image(['registry.k8s.io/agnhost'], ['/agnhost'], ['pause'], users)
+export const agnhost = image(['registry.k8s.io/agnhost'], ['/agnhost'], ['pause'], { ...users, '/localhost.crt': certificateFile })
 /** Images of their own before agnhost had them as subcommands; old examples use them still. */
 export const hostnameServer = image(
   ['registry.k8s.io/serve_hostname', 'registry.k8s.io/serve-hostname'],
@@ -77,7 +79,10 @@ export const hostnameServer = image(
 export const testServer = image(['registry.k8s.io/test-webserver'], ['/agnhost', 'test-webserver'], [])
 /** Pictures that the examples of rolling updates show; what tells them apart is a file. */
 export const pictures = ['nautilus', 'kitten'].map(name =>
-  image([`registry.k8s.io/${name}`], ['/agnhost', 'test-webserver'], [], { '/data.json': `{\n  "image": "${name}.jpg"\n}\n` })
+  image([`registry.k8s.io/${name}`], ['/agnhost', 'test-webserver'], [], {
+    ...osRelease('alpine', ''),
+    '/data.json': `{\n  "image": "${name}.jpg"\n}\n`
+  })
 )
 export const consumer = image(['registry.k8s.io/resource-consumer'], ['/consumer'], [])
 export const livenessServer = image(['registry.k8s.io/liveness'], ['/server'], [])

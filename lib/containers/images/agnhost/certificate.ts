@@ -5,6 +5,9 @@ import type { Certificate, Process } from '../program.js'
 
 const own = /^\/?localhost\.(crt|key)$/
 
+/** What the image has as /localhost.crt. Tests of StatefulSets probe that file, and move it away. */
+export const certificateFile = 'This stand-in makes its certificate when a server needs it.\n'
+
 /** A text says what is wrong. */
 export function* certificateIn(process: Process, certFile: string, keyFile: string): Flow<Certificate | string> {
   const texts: string[] = []
@@ -14,6 +17,6 @@ export function* certificateIn(process: Process, certFile: string, keyFile: stri
     else if (!own.test(path)) return typeof entry === 'string' ? entry : `read ${path}: is a directory`
   }
   const [certPem, keyPem] = texts
-  if (certPem !== undefined && keyPem !== undefined) return { certPem, keyPem }
+  if (certPem !== undefined && certPem !== certificateFile && keyPem !== undefined) return { certPem, keyPem }
   return (yield* process.certificate()) ?? 'no certificate could be made'
 }
