@@ -4,5 +4,19 @@
 import type { KubernetesVersion } from './versions.js'
 
 export const changes = {
+  InitRestartRulesNeedPolicy: '1.35', // As those of other containers do.
+  TolerationComparisonsKnown: '1.35', // The error for Lt and Gt lists them as supported.
+  PodResizeNamesGate: '1.35', // In the error for a pod with pod-level resources.
+  PodColumnPrefersError: '1.35', // STATUS shows a failed container before a completed one.
+  PodErrorsReworded: '1.36', // Of restart rules, resizes and the statuses of claims.
+  InitContainerResizeNeverRestarts: '1.36', // Only a sidecar may have the resize policy RestartContainer.
+  PodResizeKeepsClaims: '1.37', // A container with claims can be resized.
+  PodQualityAlwaysComputed: '1.37', // The qosClass that a new pod is sent with is ignored.
+  PodStatusKeepsClaims: '1.37', // An update that leaves them out does not clear them.
+  PodStatusFullUserRange: '1.37', // A uid has 32 bits.
+  PodStatusAddressesAgree: '1.37', // podIPs needs podIP.
+  PodHostFieldsInSpec: '1.37', // An error of shareProcessNamespace has its true path.
+  TemplateImageVolumeNeedsReference: '1.37', // As that of a pod does.
+  NodeProviderIDSetOnce: '1.37', // A change is invalid, no longer forbidden.
   MutatingAdmissionPolicyV1: '1.36'
 } as const satisfies Readonly<Record<string, KubernetesVersion>>

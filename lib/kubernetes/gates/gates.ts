@@ -21,6 +21,19 @@ export interface Gate {
 
 /** In alphabetical order. */
 export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
+  AtomicWriteVolumeUserFields: {
+    fields: [
+      'core.v1.ClusterTrustBundleProjection.user',
+      'core.v1.ConfigMapVolumeSource.defaultUser',
+      'core.v1.DownwardAPIVolumeFile.user',
+      'core.v1.DownwardAPIVolumeSource.defaultUser',
+      'core.v1.KeyToPath.user',
+      'core.v1.PodCertificateProjection.user',
+      'core.v1.ProjectedVolumeSource.defaultUser',
+      'core.v1.SecretVolumeSource.defaultUser',
+      'core.v1.ServiceAccountTokenProjection.user'
+    ]
+  },
   ClusterTrustBundleProjection: { fields: ['core.v1.VolumeProjection.clusterTrustBundle'] },
   ContainerRestartRules: {
     switches: 'always',
@@ -69,22 +82,40 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   DeploymentReplicaSetTerminatingReplicas: {
     fields: ['apps.v1.DeploymentStatus.terminatingReplicas', 'apps.v1.ReplicaSetStatus.terminatingReplicas']
   },
-  EnvFiles: { fields: ['core.v1.EnvVarSource.fileKeyRef'] },
+  EmptyDirVolumeMode: { fields: ['core.v1.EmptyDirVolumeSource.mode'] },
+  EnvFiles: { switches: 'off', fields: ['core.v1.EnvVarSource.fileKeyRef'] },
+  EvictionRequestAPI: { fields: ['core.v1.PodSpec.evictionResponders'] },
+  GRPCContainerProbeTLS: { fields: ['core.v1.GRPCAction.mode'] },
+  GenericWorkload: { fields: ['core.v1.PodSpec.schedulingGroup', 'core.v1.PodSpec.workloadRef'] },
+  H2CContainerProbe: { fields: ['core.v1.HTTPGetAction.protocol'] },
   HPAConfigurableTolerance: { switches: 'always', fields: ['autoscaling.v2.HPAScalingRules.tolerance'] },
   HPAScaleToZero: { switches: 'always' },
   HostnameOverride: { switches: 'always', fields: ['core.v1.PodSpec.hostnameOverride'] },
   ImageVolume: { switches: 'always' },
+  ImageVolumeWithDigest: { fields: ['core.v1.VolumeMountStatus.volumeStatus'] },
+  InPlacePodLevelResourcesVerticalScaling: {
+    switches: 'off',
+    fields: ['core.v1.PodStatus.allocatedResources', 'core.v1.PodStatus.resources']
+  },
+  InPlacePodVerticalScalingInitContainers: { switches: 'off' },
+  InPlacePodVerticalScalingSchedulerPreemption: { fields: ['core.v1.NodeSpec.podPreemptionPolicy'] },
   JobManagedBy: { switches: 'always', fields: ['batch.v1.JobSpec.managedBy'] },
+  KubeletInUserNamespace: { fields: ['core.v1.NodeSystemInfo.runningInUserNamespace'] },
   MaxUnavailableStatefulSet: { switches: 'always', fields: ['apps.v1.RollingUpdateStatefulSetStrategy.maxUnavailable'] },
   MutableCSINodeAllocatableCount: {
     fields: ['storage.v1.CSIDriverSpec.nodeAllocatableUpdatePeriodSeconds', 'storage.v1.VolumeError.errorCode']
   },
   MutatingAdmissionPolicy: { switches: 'always', version: 'admissionregistration.k8s.io/v1beta1' },
+  NodeDeclaredFeatures: { fields: ['core.v1.NodeStatus.declaredFeatures'] },
   PodCertificateRequest: { fields: ['core.v1.VolumeProjection.podCertificate'] },
   PodLevelResources: { switches: 'always', fields: ['core.v1.PodSpec.resources'] },
+  PodLevelResourcesFixDefaulting: { switches: 'off' },
+  PodLevelResourcesFixKubeletQOSClass: { switches: 'off' },
   PodTopologyLabelsAdmission: { switches: 'always' },
   ReduceDefaultCrashLoopBackOffDecay: { switches: 'always' },
-  ResourceHealthStatus: { fields: ['core.v1.ContainerStatus.allocatedResourcesStatus'] }
+  ResourceHealthStatus: { fields: ['core.v1.ContainerStatus.allocatedResourcesStatus'] },
+  RestartAllContainersOnContainerExits: { switches: 'off' },
+  VolumeBindMountOptions: { fields: ['core.v1.VolumeMount.bindMountOptions'] }
 }
 
 /** What a cluster has or lacks. A version stands for itself and all later ones: rows of tables name it, but behaviour does not. */

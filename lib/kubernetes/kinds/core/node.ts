@@ -1,5 +1,6 @@
 // Node: a machine that runs pods, as its kubelet and the node lifecycle describe it.
 
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -57,6 +58,7 @@ export interface NodeStatus {
   conditions?: Condition[]
   config?: unknown
   daemonEndpoints?: { kubeletEndpoint?: { Port: number } }
+  declaredFeatures?: string[]
   features?: { supplementalGroupsPolicy?: boolean }
   images?: { names?: string[]; sizeBytes?: number }[]
   nodeInfo?: NodeSystemInfo
@@ -76,6 +78,7 @@ export interface NodeSystemInfo {
   machineID: string
   operatingSystem: string
   osImage: string
+  runningInUserNamespace?: boolean
   swap?: { capacity?: number }
   systemUUID: string
 }
@@ -114,8 +117,8 @@ export const nodeKind: Kind<Node> = defineKind<Node>({
   },
   validate: validateNode,
   validateNew: validateSwap,
-  validateUpdate: (node, old) => [...validateSwap(node), ...validateNodeUpdate(node, old)],
-  validateStatusUpdate: validateNode,
+  validateUpdate: (node, old, gates) => [...validateSwap(node), ...validateNodeUpdate(node, old, gates)],
+  validateStatusUpdate: (node, _old, gates) => validateNode(node, gates),
   warnings: nodeWarnings,
   selectableFields: ['spec.unschedulable'],
   fields: node => ({ 'spec.unschedulable': String(node.spec?.unschedulable ?? false) }),
@@ -131,7 +134,7 @@ export const nodeKind: Kind<Node> = defineKind<Node>({
     wideColumn('Kernel-Version', 'The kernel version the node reports.'),
     wideColumn('Container-Runtime', 'The container runtime and version the node reports.')
   ],
-  cells: (node, nowMs) => {
+  cells: (node, nowMs, gates) => {
     const info = node.status?.nodeInfo
     const address = (type: string): string => node.status?.addresses?.find(one => one.type === type)?.address ?? '<none>'
     return [
@@ -143,7 +146,7 @@ export const nodeKind: Kind<Node> = defineKind<Node>({
       address('InternalIP'),
       address('ExternalIP'),
       info?.osImage || '<unknown>',
-      info?.kernelVersion || '<unknown>',
+      (info?.kernelVersion || '<unknown>') + (info?.architecture && gates?.has('1.36') ? ` (${info.architecture})` : ''),
       info?.containerRuntimeVersion || '<unknown>'
     ]
   }
@@ -164,14 +167,15 @@ function nodeRoles(node: Node): string {
   return [...new Set(roles)].sort().join(',') || '<none>'
 }
 
-function validateNode({ metadata, spec = {}, status = {} }: Node): readonly FieldError[] {
-  const faults = new Faults()
+function validateNode({ metadata, spec = {}, status = {} }: Node, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('', gates)
   const avoided = metadata.annotations?.[avoidAnnotation]
   if (avoided) faults.within('metadata.annotations', avoided, checkAvoidedPods)
   // Upstream looks for taints in the metadata.
   if (spec.taints !== undefined) checkTaints(faults, spec.taints)
   faults.enter('status')
   for (const list of ['capacity', 'allocatable'] as const) checkAmounts(faults, list, status[list])
+  faults.each('declaredFeatures', status.declaredFeatures, checkFeature, status)
   faults.leave()
   if (spec.podCIDRs !== undefined) {
     faults.each('spec.podCIDRs', spec.podCIDRs, (_faults, range) => checkCidr(faults, '', range))
@@ -184,6 +188,21 @@ function validateNode({ metadata, spec = {}, status = {} }: Node): readonly Fiel
     addresses.add(key)
   })
   return faults.errors
+}
+
+const featureLengthMax = 253
+const featureRule =
+  "must start with an UpperCamelCase segment, with subsequent segments separated by '/' (e.g., MyFeature or MyFeature/mySubFeature), " +
+  'and contain only alphanumeric characters and slashes'
+
+function checkFeature(faults: Faults, name: string, { declaredFeatures }: NodeStatus, index: number): void {
+  const before = declaredFeatures?.[index - 1]
+  if (before === name) faults.duplicate('', name)
+  else if (before !== undefined && before > name) faults.invalid('', name, 'list must be sorted alphabetically')
+  const isLong = name.length > featureLengthMax
+  if (!isLong && /^[A-Z][a-zA-Z\d]*(\/[a-zA-Z][a-zA-Z\d]*)*$/.test(name)) return
+  const rule = isLong ? `must be no more than ${featureLengthMax} characters` : featureRule
+  faults.invalid('', name, `invalid feature name ${field.quote(name)}: ${rule}`)
 }
 
 /** Upstream checks this in every write except that of the status. */
@@ -244,14 +263,16 @@ function checkAmounts(faults: Faults, list: string, amounts: ResourceList | unde
   }
 }
 
-function validateNodeUpdate({ spec = {} }: Node, { spec: old = {} }: Node): readonly FieldError[] {
+function validateNodeUpdate({ spec = {} }: Node, { spec: old = {} }: Node, gates?: Gates): readonly FieldError[] {
   const faults = new Faults('spec')
   const before = old.podCIDRs ?? []
   if (before.length > 0 && before.join() !== (spec.podCIDRs ?? []).join()) {
     faults.forbidden('podCIDRs', 'node updates may not change podCIDR except from "" to valid')
   }
   if (old.providerID && old.providerID !== spec.providerID) {
-    faults.forbidden('providerID', 'node updates may not change providerID except from "" to valid')
+    if (gates?.has('NodeProviderIDSetOnce'))
+      faults.invalid('providerID', null, `field cannot be ${spec.providerID ? 'modified' : 'cleared'} once set`)
+    else faults.forbidden('providerID', 'node updates may not change providerID except from "" to valid')
   }
   if ((old.externalID ?? '') !== (spec.externalID ?? '')) faults.forbidden('externalID', 'may not be updated')
   return faults.errors

@@ -1,5 +1,6 @@
 // Pod columns: READY, STATUS and RESTARTS of `kubectl get pods`, by the rules of upstream's printPod.
 
+import type { Gates } from '../../gates/index.js'
 import {
   age,
   ageColumn,
@@ -29,8 +30,8 @@ export const podColumns = [
   wideColumn('Readiness Gates', 'The further conditions that must be true before the pod is ready.')
 ]
 
-export function podCells(pod: Pod, nowMs: number): TableCell[] {
-  const { ready, total, reason, restarts, lastRestartMs } = summarize(pod)
+export function podCells(pod: Pod, nowMs: number, gates?: Gates): TableCell[] {
+  const { ready, total, reason, restarts, lastRestartMs } = summarize(pod, gates)
   const restartCell =
     restarts > 0 && lastRestartMs !== undefined ? `${restarts} (${humanDuration(nowMs - lastRestartMs)} ago)` : String(restarts)
   return [
@@ -55,7 +56,7 @@ interface Summary {
 }
 
 /** What the STATUS column says, and what it counts. */
-export function summarize(pod: Pod): Summary {
+export function summarize(pod: Pod, gates?: Gates): Summary {
   const status = pod.status ?? {}
   const sidecars = (pod.spec.initContainers ?? []).filter(isSidecar)
   const total = pod.spec.containers.length + sidecars.length
@@ -73,19 +74,23 @@ export function summarize(pod: Pod): Summary {
     restarts = init.sidecarRestarts
     lastRestart = init.sidecarRestartMs
     let running = false
+    let failure: string | undefined
     for (const container of [...(status.containerStatuses ?? [])].reverse()) {
       restarts += container.restartCount
       lastRestart = later(lastRestart, restartMs(container))
       const { waiting, terminated } = container.state ?? {}
       if (waiting?.reason) reason = waiting.reason
-      else if (terminated !== undefined) reason = terminated.reason || exitText(terminated)
-      else if (container.ready && container.state?.running !== undefined) {
+      else if (terminated !== undefined) {
+        reason = terminated.reason || exitText(terminated)
+        if (terminated.exitCode && gates?.has('PodColumnPrefersError')) failure = reason
+      } else if (container.ready && container.state?.running !== undefined) {
         running = true
         ready++
       }
     }
-    if (reason === 'Completed' && running) {
-      reason = findCondition(status.conditions, 'Ready')?.status === 'True' ? 'Running' : 'NotReady'
+    if (reason === 'Completed') {
+      const isReady = running && findCondition(status.conditions, 'Ready')?.status === 'True'
+      reason = isReady ? 'Running' : (failure ?? (running ? 'NotReady' : reason))
     }
   }
   if (pod.metadata.deletionTimestamp !== undefined) {

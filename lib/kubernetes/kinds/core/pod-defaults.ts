@@ -1,6 +1,7 @@
 // Pod defaults: what upstream's versioned defaults make of a PodSpec (pkg/apis/core/v1/defaults.go), and what its conversions
 // always write. Functions change what they are given, and are idempotent.
 
+import { defaultGates } from '../../gates/index.js'
 import { canonicalQuantity, formatQuantity, isCanonicalQuantity, parseQuantity, roundUpToMilli } from '../../object/index.js'
 import { defaultPodResources } from './pod-resources.js'
 import type {
@@ -23,12 +24,12 @@ const fileMode = 0o644
 const hourSeconds = 3600
 
 /** Defaults that pods alone have; templates do not show them. */
-export function defaultPod(pod: Pod): void {
+export function defaultPod(pod: Pod, gates = defaultGates): void {
   pod.spec ??= { containers: [] }
   defaultPodSpec(pod.spec)
   const containers = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])]
   for (const { resources } of containers) if (resources !== undefined) requestsFromLimits(resources)
-  defaultPodResources(pod.spec)
+  if (!gates.has('PodLevelResourcesFixDefaulting')) defaultPodResources(pod.spec)
   pod.spec.enableServiceLinks ??= true
   if (pod.spec.hostNetwork !== true) return
   for (const port of containers.flatMap(container => container.ports ?? [])) {
@@ -117,7 +118,8 @@ function defaultContainer(container: Container): void {
 }
 
 function defaultEnv(variable: EnvVar): void {
-  const { fieldRef, resourceFieldRef } = variable.valueFrom ?? {}
+  const { fieldRef, resourceFieldRef, fileKeyRef } = variable.valueFrom ?? {}
+  if (fileKeyRef !== undefined) fileKeyRef.optional ??= false
   if (fieldRef !== undefined) fieldRef.apiVersion ||= 'v1'
   if (resourceFieldRef !== undefined) resourceFieldRef.divisor = canonicalQuantity(String(resourceFieldRef.divisor ?? '0'))
 }

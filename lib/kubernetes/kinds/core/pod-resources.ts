@@ -1,9 +1,10 @@
 // Pod resources: what a pod's own resources are, given those of its containers.
 
-import { formatQuantity, type Quantity } from '../../object/index.js'
-import { podLimits, podRequests } from '../../usage/index.js'
+import type { Gates } from '../../gates/index.js'
+import { compareQuantities, formatQuantity, parseQuantity, type Quantity } from '../../object/index.js'
+import { podLimits, podQuality, podRequests } from '../../usage/index.js'
 import { isHugePages } from './pod-rules/resources.js'
-import type { PodSpec, ResourceList } from './pod-spec.js'
+import type { PodSpec, ResourceList, ResourceRequirements } from './pod-spec.js'
 
 /**
  * Pod-level resources that say some of it have the rest filled in: requests from what the containers ask for, else from the limits;
@@ -12,11 +13,41 @@ import type { PodSpec, ResourceList } from './pod-spec.js'
 export function defaultPodResources(spec: PodSpec): void {
   const { resources } = spec
   if (resources === undefined) return
-  const isStated = hasAny(resources.limits) || hasAny(resources.requests)
-  if (isStated) {
+  if (hasPodResources(spec)) {
     for (const [name, sum] of podLimits(spec)) if (isHugePages(name)) resources.limits = filled(resources.limits, name, sum)
   }
-  if (!hasAny(resources.limits)) return
+  if (hasAny(resources.limits)) fillRequests(spec, resources)
+}
+
+/**
+ * In its place with PodLevelResourcesFixDefaulting: after admission, at creation and resize. Requests alone are completed too, and a pod
+ * whose containers all have a limit gets their sum, or its own request if that is more.
+ */
+export function completePodResources(spec: PodSpec): void {
+  if (!hasPodResources(spec)) return
+  const resources = { ...spec.resources }
+  spec.resources = resources
+  const sums = podLimits(spec)
+  for (const [name, sum] of sums)
+    if (isHugePages(name) && resources.requests?.[name] === undefined) resources.limits = filled(resources.limits, name, sum)
+  fillRequests(spec, resources)
+  const containers = [...spec.containers, ...(spec.initContainers ?? []), ...(spec.ephemeralContainers ?? [])]
+  for (const [name, sum] of sums) {
+    if (!(isCompute(name) || isHugePages(name)) || containers.some(one => one.resources?.limits?.[name] === undefined)) continue
+    const request = parseQuantity(resources.requests?.[name] ?? '')
+    if (request.ok) resources.limits = filled(resources.limits, name, compareQuantities(request.quantity, sum) > 0 ? request.quantity : sum)
+  }
+}
+
+export const hasPodResources = ({ resources }: PodSpec): boolean => hasAny(resources?.limits) || hasAny(resources?.requests)
+
+/** Without the fix, an empty `resources` of the pod makes it BestEffort, whatever its containers ask for. */
+export function qualityOf(spec: PodSpec, gates: Gates): string {
+  if (spec.resources === undefined || hasPodResources(spec) || !gates.has('PodLevelResourcesFixKubeletQOSClass')) return podQuality(spec)
+  return podQuality({ containers: spec.containers, initContainers: spec.initContainers ?? [] })
+}
+
+function fillRequests(spec: PodSpec, resources: ResourceRequirements): void {
   for (const [name, sum] of podRequests(spec)) if (isCompute(name)) resources.requests = filled(resources.requests, name, sum)
   for (const name in resources.limits) {
     const limit = resources.limits[name] as string

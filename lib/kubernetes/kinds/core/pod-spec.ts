@@ -88,7 +88,7 @@ export interface Container {
 
 /** After which exits a container runs again, whatever its policy says. */
 export interface RestartRule {
-  action?: string // Restart
+  action?: string // Restart, RestartAllContainers
   exitCodes?: { operator?: string; values?: number[] } // In, NotIn
 }
 

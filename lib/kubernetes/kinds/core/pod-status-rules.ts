@@ -1,17 +1,18 @@
 // Pod status updates: what may be said of a pod, in upstream's words (pkg/apis/core/validation, ValidatePodStatusUpdate).
 
+import type { Gates } from '../../gates/index.js'
 import { dns1123SubdomainFaults, type FieldError, qualifiedNameFaults, rangeFault } from '../../object/index.js'
 import { Faults } from '../faults.js'
 import { checkFamilies, checkImmutable, checkIP, int32Max } from '../validation.js'
 import type { Container, Pod, PodSpec } from './pod-spec.js'
 import type { ContainerStatus, PodStatus } from './pod-status.js'
 import { checkFixedAnnotations } from './pod-update.js'
-import { isToRestart } from './restarts.js'
+import { isToRestart, mayRestartAll } from './restarts.js'
 
 const countFault = 'must be a non-negative integer'
 
-export function validatePodStatusUpdate(pod: Pod, old: Pod): FieldError[] {
-  const faults = new Faults()
+export function validatePodStatusUpdate(pod: Pod, old: Pod, gates?: Gates): FieldError[] {
+  const faults = new Faults('', gates)
   const status = pod.status ?? {}
   const before = old.status ?? {}
   faults.within('metadata', pod.metadata, checkFixedAnnotations, old.metadata)
@@ -22,12 +23,16 @@ export function validatePodStatusUpdate(pod: Pod, old: Pod): FieldError[] {
   })
   if (status.nominatedNodeName && status.nominatedNodeName !== before.nominatedNodeName) {
     faults.match('nominatedNodeName', status.nominatedNodeName, dns1123SubdomainFaults)
+    if (old.spec.nodeName && faults.gates.has('ClearingNominatedNodeNameAfterBinding'))
+      faults.forbidden('nominatedNodeName', 'may not be set on pods that are already bound to a node')
   }
   const { observedGeneration = 0 } = status
   if (observedGeneration < 0) faults.invalid('observedGeneration', observedGeneration, countFault)
   if (before.qosClass !== undefined) checkImmutable(faults, 'qosClass', status.qosClass, before.qosClass)
-  checkStates(faults, 'containerStatuses', status, before, old.spec, old.spec.containers)
-  checkStates(faults, 'initContainerStatuses', status, before, old.spec, old.spec.initContainers)
+  if (!mayRestartAll(old.spec)) {
+    checkStates(faults, 'containerStatuses', status, before, old.spec, old.spec.containers)
+    checkStates(faults, 'initContainerStatuses', status, before, old.spec, old.spec.initContainers)
+  }
   checkStates(faults, 'ephemeralContainerStatuses', status, before, { ...old.spec, restartPolicy: 'Never' })
   checkClaims(faults, status, old.spec)
   checkAddresses(faults, status)
@@ -57,8 +62,12 @@ function checkStates(
   })
 }
 
-function checkAddresses(faults: Faults, { podIPs, hostIP, hostIPs }: PodStatus): void {
+function checkAddresses(faults: Faults, { podIP, podIPs, hostIP, hostIPs }: PodStatus): void {
   checkList(faults, 'podIPs', podIPs)
+  if (!podIP && podIPs?.length && faults.gates.has('PodStatusAddressesAgree')) {
+    const shown = podIPs.map(({ ip = '' }) => ({ IP: ip }))
+    faults.invalid('podIPs', shown, 'podIP and podIPs must either both be set or both be unset')
+  }
   if (hostIPs === undefined || hostIPs.length === 0) return
   const first = hostIPs[0]?.ip
   if (hostIP !== first) faults.invalid('hostIPs[0].ip', first ?? '', 'must be equal to `hostIP`')
@@ -79,7 +88,8 @@ function checkClaims(faults: Faults, { resourceClaimStatuses }: PodStatus, { res
     if (!known.has(name)) faults.invalid('name', name, 'must match the name of an entry in `spec.resourceClaims`')
     if (seen.has(name)) faults.duplicate('name', name)
     seen.add(name)
-    if (resourceClaimName !== undefined) faults.match('name', resourceClaimName, dns1123SubdomainFaults)
+    if (resourceClaimName !== undefined)
+      faults.match(faults.gates.has('PodErrorsReworded') ? 'resourceClaimName' : 'name', resourceClaimName, dns1123SubdomainFaults)
   })
 }
 
@@ -88,10 +98,10 @@ function checkUser(faults: Faults, { user }: ContainerStatus, { os }: PodSpec): 
   if (user?.linux === undefined) return
   if (os?.name === 'windows') return faults.forbidden('user.linux', 'cannot be set for a windows pod')
   const { uid = 0, gid = 0, supplementalGroups = [] } = user.linux
-  const check = (name: string, id: number): void => {
-    if (id < 0 || id > int32Max) faults.invalid(`user.linux.${name}`, id, rangeFault(0, int32Max))
+  const check = (name: string, id: number, max = int32Max): void => {
+    if (id < 0 || id > max) faults.invalid(`user.linux.${name}`, id, rangeFault(0, max))
   }
-  check('uid', uid)
+  check('uid', uid, faults.gates.has('PodStatusFullUserRange') ? 2 ** 32 - 1 : int32Max)
   check('gid', gid)
   supplementalGroups.forEach((id, index) => {
     check(`supplementalGroups[${index}]`, id)

@@ -4,6 +4,7 @@ import type { Condition } from '../../object/index.js'
 import type { ResourceList, ResourceRequirements } from './pod-spec.js'
 
 export interface PodStatus {
+  allocatedResources?: ResourceList
   conditions?: Condition[]
   containerStatuses?: ContainerStatus[]
   ephemeralContainerStatuses?: ContainerStatus[]
@@ -20,6 +21,7 @@ export interface PodStatus {
   reason?: string
   resize?: string
   resourceClaimStatuses?: { name: string; resourceClaimName?: string }[]
+  resources?: ResourceRequirements
   startTime?: string
 }
 

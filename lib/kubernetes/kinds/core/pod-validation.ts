@@ -15,9 +15,10 @@ import { checkIP, checkRange, int32Max } from '../validation.js'
 import { checkPodAnnotations, checkProfilesAgree } from './pod-rules/annotations.js'
 import { checkResourceClaims } from './pod-rules/claims.js'
 import { checkContainers, checkEphemeralContainers, checkImageText, checkInitContainers } from './pod-rules/containers.js'
+import { checkEnvFiles } from './pod-rules/environment.js'
 import { checkOverhead, checkPodResources } from './pod-rules/resources.js'
 import { checkAffinity, checkSpreads, checkToleration } from './pod-rules/scheduling.js'
-import { checkPodSecurityContext } from './pod-rules/security.js'
+import { checkPodSecurityContext, checkSharedProcesses } from './pod-rules/security.js'
 import { checkVolumes } from './pod-rules/volumes.js'
 import { checkHostProcess, checkOperatingSystem } from './pod-rules/windows.js'
 import type { Pod, PodSpec, PodTemplateSpec } from './pod-spec.js'
@@ -80,6 +81,7 @@ function checkPodSpec(faults: Faults, spec: PodSpec, podName: string): void {
   faults.oneOf('dnsPolicy', spec.dnsPolicy, dnsPolicies)
   faults.labels('nodeSelector', spec.nodeSelector)
   faults.within('securityContext', spec.securityContext, checkPodSecurityContext, spec)
+  if (faults.gates.has('PodHostFieldsInSpec')) checkSharedProcesses(faults, spec)
   faults.within('affinity', spec.affinity, checkAffinity)
   checkDns(faults, spec)
   faults.each('readinessGates', spec.readinessGates, checkReadinessGate)
@@ -94,6 +96,7 @@ function checkPodSpec(faults: Faults, spec: PodSpec, podName: string): void {
   faults.oneOfGiven('preemptionPolicy', spec.preemptionPolicy, preemptionPolicies)
   faults.within('overhead', spec.overhead, checkOverhead)
   if (spec.os !== undefined) checkOperatingSystem(faults, spec)
+  if (faults.gates.has('EnvFiles')) checkEnvFiles(faults, spec)
 }
 
 const restartPolicies = ['Always', 'OnFailure', 'Never']

@@ -1,8 +1,8 @@
 // Pod: one or more containers on one node.
 
 import { addTo } from '../../../runtime/std/index.js'
+import { defaultGates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
-import { podQuality } from '../../usage/index.js'
 import { defineKind, keepMetadata, specChanged, statusSubresource } from '../definition.js'
 import type { Kind, Subresource } from '../kind.js'
 import { appArmorWarnings, copyAppArmor } from './pod-app-armor.js'
@@ -11,6 +11,7 @@ import { defaultPod } from './pod-defaults.js'
 import { ephemeralContainers } from './pod-ephemeral.js'
 import { mergeLabelKeys } from './pod-label-keys.js'
 import { resizePart } from './pod-resize.js'
+import { completePodResources, qualityOf } from './pod-resources.js'
 import type { Pod } from './pod-spec.js'
 import type { PodStatus } from './pod-status.js'
 import { validatePodStatusUpdate } from './pod-status-rules.js'
@@ -39,6 +40,11 @@ function keepObservedGenerations(status: PodStatus, old: PodStatus): void {
   }
 }
 
+function keepClaims(status: PodStatus, old: PodStatus): void {
+  for (const name of ['resourceClaimStatuses', 'extendedResourceClaimStatus'] as (keyof PodStatus)[])
+    if (status[name] === undefined && old[name] !== undefined) Object.assign(status, { [name]: old[name] })
+}
+
 export const podKind: Kind<Pod> = defineKind<Pod>({
   ...names.pods,
   subresources: [
@@ -55,15 +61,17 @@ export const podKind: Kind<Pod> = defineKind<Pod>({
   ],
   answersDeleted: true,
   statusResets: { 'f:spec': {}, 'f:metadata': { 'f:deletionTimestamp': {}, 'f:ownerReferences': {} } },
-  defaults: pod => {
-    defaultPod(pod)
+  defaults: (pod, gates) => {
+    defaultPod(pod, gates)
     pod.status ??= {}
     settleAddress(pod.status)
   },
-  prepareForCreate: pod => {
+  prepareForCreate: (pod, gates = defaultGates) => {
     mergeLabelKeys(pod)
     copyAppArmor(pod)
-    pod.status = { phase: 'Pending', qosClass: pod.status?.qosClass || podQuality(pod.spec) }
+    if (gates.has('PodLevelResourcesFixDefaulting')) completePodResources(pod.spec)
+    const sent = gates.has('PodQualityAlwaysComputed') ? undefined : pod.status?.qosClass
+    pod.status = { phase: 'Pending', qosClass: sent || qualityOf(pod.spec, gates) }
     if ((pod.spec.schedulingGates ?? []).length > 0) {
       pod.status.conditions = [
         {
@@ -76,14 +84,16 @@ export const podKind: Kind<Pod> = defineKind<Pod>({
       ]
     }
   },
-  prepareForUpdate: (pod, old) => {
+  prepareForUpdate: (pod, old, gates) => {
+    if (old.spec.resources !== undefined && gates?.has('PodLevelResourcesFixDefaulting')) pod.spec.resources ??= old.spec.resources
     pod.status = old.status ?? {}
   },
-  prepareForStatusUpdate: (pod, old) => {
+  prepareForStatusUpdate: (pod, old, _nowMs, gates) => {
     pod.spec = old.spec
     // The quality is decided at creation; upstream keeps it against kubelets that do not know it.
     const quality = pod.status?.qosClass || old.status?.qosClass
     if (quality !== undefined) pod.status = { ...pod.status, qosClass: quality }
+    if (gates?.has('PodStatusKeepsClaims')) keepClaims(pod.status ?? {}, old.status ?? {})
     keepObservedGenerations(pod.status ?? {}, old.status ?? {})
     keepMetadata(pod, old, ['ownerReferences', 'deletionTimestamp'])
   },

@@ -11,11 +11,22 @@ export function isToRestart(
   { restartPolicy, restartPolicyRules = [] }: Pick<Container, 'restartPolicy' | 'restartPolicyRules'>,
   exitCode: number
 ): boolean {
-  if (restartPolicy !== undefined && restartPolicyRules.some(rule => rule.action === 'Restart' && matches(rule, exitCode))) return true
+  if (restartPolicy !== undefined && restartPolicyRules.some(rule => matches(rule, exitCode))) return true
   const policy = restartPolicy ?? ofPod
   if (policy === 'Never') return false
   return policy === 'OnFailure' ? exitCode !== 0 : true
 }
+
+const isOfAll = (rule: RestartRule | undefined): boolean => rule?.action === 'RestartAllContainers'
+
+/** Whether that exit restarts all containers of the pod. The first rule that matches decides. */
+export const restartsAll = ({ restartPolicyRules }: Container, exitCode: number): boolean =>
+  isOfAll(restartPolicyRules?.find(rule => matches(rule, exitCode)))
+
+const hasRuleOfAll = ({ restartPolicyRules }: Container): boolean => restartPolicyRules?.some(isOfAll) === true
+
+export const mayRestartAll = ({ containers, initContainers }: PodSpec): boolean =>
+  containers.some(hasRuleOfAll) || initContainers?.some(hasRuleOfAll) === true
 
 function matches({ exitCodes }: RestartRule, exitCode: number): boolean {
   if (exitCodes === undefined) return false

@@ -38,21 +38,29 @@ function checkRegular(faults: Faults, container: Container, context: ContainerCo
 }
 
 const restartPolicies = ['Always', 'Never', 'OnFailure']
+const policyNeeded = 'must specify restartPolicy when restart rules are used'
 const restartRulesMax = 20
 const exitCodesMax = 255
 
 function checkRestarts(faults: Faults, { restartPolicy, restartPolicyRules: rules = [] }: Container): void {
   if (restartPolicy === undefined) {
     if (rules.length === 0) return
-    faults.required('restartPolicy', 'must specify restartPolicy when restart rules are used')
+    faults.required('restartPolicy', policyNeeded)
   } else faults.oneOfGiven('restartPolicy', restartPolicy, restartPolicies)
-  if (rules.length > restartRulesMax) faults.tooLong('restartPolicyRules', restartRulesMax)
+  checkCount(faults, 'restartPolicyRules', rules.length, restartRulesMax)
+  const actions = faults.gates.has('RestartAllContainersOnContainerExits') ? ['Restart', 'RestartAllContainers'] : ['Restart']
   faults.each('restartPolicyRules', rules, (_faults, { action = '', exitCodes }) => {
-    faults.oneOfGiven('action', action, ['Restart'])
+    faults.oneOfGiven('action', action, actions)
     if (exitCodes === undefined) return faults.required('exitCodes', 'must be specified')
     faults.oneOfGiven('exitCodes.operator', exitCodes.operator ?? '', ['In', 'NotIn'])
-    if ((exitCodes.values ?? []).length > exitCodesMax) faults.tooLong('exitCodes.values', exitCodesMax)
+    checkCount(faults, 'exitCodes.values', exitCodes.values?.length ?? 0, exitCodesMax)
   })
+}
+
+function checkCount(faults: Faults, name: string, count: number, max: number): void {
+  if (count <= max) return
+  if (faults.gates.has('PodErrorsReworded')) faults.tooMany(name, count, max)
+  else faults.tooLong(name, max)
 }
 
 export function checkInitContainers(faults: Faults, context: ContainerContext): void {
@@ -73,16 +81,22 @@ function checkInit(faults: Faults, container: Container, context: ContainerConte
   const { restartPolicy, restartPolicyRules: rules = [] } = container
   if (restartPolicy === 'Always') {
     const why = 'restartPolicyRules are not allowed for init containers with restart policy Always'
-    if (rules.length > 0) faults.forbidden('restartPolicyRules', why)
+    if (faults.gates.has('RestartAllContainersOnContainerExits')) checkRestarts(faults, container)
+    else if (rules.length > 0) faults.forbidden('restartPolicyRules', why)
   } else if (restartPolicy !== undefined) {
     if (faults.gates.has('ContainerRestartRules')) checkRestarts(faults, container)
     else faults.notSupported('restartPolicy', restartPolicy, ['Always'])
-  }
+  } else if (rules.length > 0 && faults.gates.has('InitRestartRulesNeedPolicy')) faults.required('restartPolicy', policyNeeded)
   if (restartPolicy === 'Always') return checkHandlers(faults, container, context.spec)
   for (const name of ['lifecycle', 'livenessProbe', 'readinessProbe', 'startupProbe'] as const) {
     if (container[name] === undefined) continue
     faults.forbidden(name, 'may not be set for init containers without restartPolicy=Always')
   }
+  if (!faults.gates.has('InitContainerResizeNeverRestarts')) return
+  faults.each('resizePolicy', container.resizePolicy, (_faults, { restartPolicy: policy }) => {
+    if (policy === 'RestartContainer')
+      faults.invalid('restartPolicy', policy, "must not be set to 'RestartContainer' for non-sidecar initContainers")
+  })
 }
 
 // What a container that somebody looks around with cannot have: nothing may come to rest on it.
@@ -197,6 +211,7 @@ function checkResizePolicy(faults: Faults, list: NonNullable<Container['resizePo
     faults.oneOf('resizePolicy', resourceName, resizable)
     faults.oneOf('resizePolicy', policy, resizePolicies)
     if (restartPolicy !== 'Never' || policy === 'NotRequired') return
-    faults.invalid('resizePolicy', policy, "must be 'NotRequired' when `restartPolicy` is 'Never'")
+    const whose = faults.gates.has('PodErrorsReworded') ? 'pod ' : ''
+    faults.invalid('resizePolicy', policy, `must be 'NotRequired' when ${whose}\`restartPolicy\` is 'Never'`)
   })
 }

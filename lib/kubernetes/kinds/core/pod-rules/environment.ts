@@ -1,8 +1,9 @@
 // Environment: the variables of a container, and where their values come from.
 
-import { dns1123SubdomainFaults, envNameFaults, subdomainName } from '../../../object/index.js'
+import { dns1123LabelFaults, dns1123SubdomainFaults, envNameFaults, subdomainName } from '../../../object/index.js'
 import type { Faults } from '../../faults.js'
-import type { Container, EnvFromSource, EnvVar } from '../pod-spec.js'
+import type { Container, EnvFromSource, EnvVar, PodSpec } from '../pod-spec.js'
+import { checkNoBacksteps } from './paths.js'
 import { checkFieldReference, checkKeyReference, checkResourceReference, environmentFields } from './references.js'
 
 export function checkEnvironment(faults: Faults, container: Container): void {
@@ -19,15 +20,40 @@ function checkVariable(faults: Faults, variable: EnvVar): void {
 }
 
 function checkValueFrom(faults: Faults, source: NonNullable<EnvVar['valueFrom']>, value: string): void {
-  const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = source
+  const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef } = source
   faults.within('fieldRef', fieldRef, checkFieldReference, environmentFields)
   faults.within('resourceFieldRef', resourceFieldRef, checkResourceReference, false)
   faults.within('configMapKeyRef', configMapKeyRef, checkKeyReference)
   faults.within('secretKeyRef', secretKeyRef, checkKeyReference)
-  const count = given(fieldRef) + given(resourceFieldRef) + given(configMapKeyRef) + given(secretKeyRef)
-  if (count === 0) faults.invalid('', '', 'must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef` or `secretKeyRef`')
-  else if (value !== '') faults.invalid('', '', 'may not be specified when `value` is not empty')
+  faults.within('fileKeyRef', fileKeyRef, checkFileKey)
+  const count = given(fieldRef) + given(resourceFieldRef) + given(configMapKeyRef) + given(secretKeyRef) + given(fileKeyRef)
+  if (count === 0) {
+    const last = faults.gates.has('EnvFiles') ? ', `secretKeyRef` or `fileKeyRef`' : ' or `secretKeyRef`'
+    faults.invalid('', '', `must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\`${last}`)
+  } else if (value !== '') faults.invalid('', '', 'may not be specified when `value` is not empty')
   else if (count > 1) faults.invalid('', '', 'may not have more than one field specified at a time')
+}
+
+function checkFileKey(faults: Faults, { key, volumeName, path = '' }: { key?: string; volumeName?: string; path?: string }): void {
+  faults.matchNeeded('key', key, envNameFaults)
+  faults.matchNeeded('volumeName', volumeName, dns1123LabelFaults)
+  faults.needs('path', path)
+  checkNoBacksteps(faults, 'path', path)
+}
+
+/** Files of variables are in emptyDirs of the pod. */
+export function checkEnvFiles(faults: Faults, spec: PodSpec): void {
+  let isEmptyDir: ReadonlyMap<string, boolean> | undefined
+  const check = (_faults: Faults, { valueFrom }: EnvVar): void => {
+    if (valueFrom?.fileKeyRef === undefined) return
+    isEmptyDir ??= new Map(spec.volumes?.map(({ name = '', emptyDir }) => [name, emptyDir !== undefined]))
+    const { volumeName = '' } = valueFrom.fileKeyRef
+    const path = 'valueFrom.fileKeyRef.volumeName'
+    if (!isEmptyDir.has(volumeName)) faults.notFound(path, volumeName)
+    else if (!isEmptyDir.get(volumeName)) faults.invalid(path, volumeName, 'referenced volume must be of type emptyDir')
+  }
+  for (const list of ['initContainers', 'containers', 'ephemeralContainers'] as const)
+    faults.each(list, spec[list], (_faults, { env }) => faults.each('env', env, check))
 }
 
 const given = (part: unknown): number => (part === undefined ? 0 : 1)

@@ -28,6 +28,8 @@ export function checkToleration(faults: Faults, toleration: Toleration): void {
   if (operator === '' || operator === 'Equal') {
     const wrong = labelValueFaults(value)
     if (wrong.length > 0) faults.invalid('operator', value, wrong.join(';'))
+  } else if ((operator === 'Lt' || operator === 'Gt') && faults.gates.has('TolerationComparisonsKnown')) {
+    faults.notSupported('operator', operator, ['Equal', 'Exists', 'Lt', 'Gt']) // As upstream says it while their gate is off.
   } else if (operator !== 'Exists') faults.notSupported('operator', operator, ['Equal', 'Exists'])
   else if (value !== '') faults.invalid('operator', value, "value must be empty when `operator` is 'Exists'")
   if (effect !== '' && !taintEffects.includes(effect)) faults.notSupported('effect', effect, taintEffects)

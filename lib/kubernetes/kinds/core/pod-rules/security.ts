@@ -34,23 +34,27 @@ export function checkSecurityContext(faults: Faults, context: SecurityContext, h
 
 const changePolicies = ['Always', 'OnRootMismatch']
 const groupPolicies = ['Merge', 'Strict']
-const linuxPolicies = ['Recursive'] // `MountOption` needs upstream's gate SELinuxMount, which is off.
+const linuxPolicies = ['MountOption', 'Recursive']
+const recursiveOnly = ['Recursive']
 
 export function checkPodSecurityContext(faults: Faults, context: PodSecurityContext, spec: PodSpec): void {
   checkId(faults, 'fsGroup', context.fsGroup)
   checkId(faults, 'runAsUser', context.runAsUser)
   checkId(faults, 'runAsGroup', context.runAsGroup)
   faults.each('supplementalGroups', context.supplementalGroups, (_faults, group) => checkId(faults, '', group))
-  if (spec.shareProcessNamespace === true && spec.hostPID === true) {
-    faults.invalid('shareProcessNamespace', true, 'ShareProcessNamespace and HostPID cannot both be enabled')
-  }
+  if (!faults.gates.has('PodHostFieldsInSpec')) checkSharedProcesses(faults, spec)
   if (context.sysctls !== undefined) checkSysctls(faults, context.sysctls, spec)
   faults.oneOfGiven('fsGroupChangePolicy', context.fsGroupChangePolicy, changePolicies)
   faults.within('seccompProfile', context.seccompProfile, checkSeccompProfile)
   faults.within('windowsOptions', context.windowsOptions, checkWindowsOptions)
   faults.within('appArmorProfile', context.appArmorProfile, checkAppArmorProfile)
   faults.oneOfGiven('supplementalGroupsPolicy', context.supplementalGroupsPolicy, groupPolicies)
-  faults.oneOfGiven('seLinuxChangePolicy', context.seLinuxChangePolicy, linuxPolicies)
+  faults.oneOfGiven('seLinuxChangePolicy', context.seLinuxChangePolicy, faults.gates.has('SELinuxMount') ? linuxPolicies : recursiveOnly)
+}
+
+export function checkSharedProcesses(faults: Faults, { shareProcessNamespace, hostPID }: PodSpec): void {
+  if (shareProcessNamespace && hostPID)
+    faults.invalid('shareProcessNamespace', true, 'ShareProcessNamespace and HostPID cannot both be enabled')
 }
 
 export function checkId(faults: Faults, name: string, id: number | undefined): void {

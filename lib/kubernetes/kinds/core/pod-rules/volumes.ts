@@ -93,9 +93,9 @@ function checkNameLength(faults: Faults, volume: Volume, podName: string): void 
     const rule = 'Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if iscsi.initiatorName is specified.'
     faults.invalid('name', name, rule)
   }
-  if (podName === '') return
-  if (image !== undefined && !image.reference) faults.required('image.reference')
-  if (ephemeral === undefined || name === '') return
+  if (image !== undefined && !image.reference && (podName !== '' || faults.gates.has('TemplateImageVolumeNeedsReference')))
+    faults.required('image.reference')
+  if (podName === '' || ephemeral === undefined || name === '') return
   const claim = `${podName}-${name}`
   for (const fault of dns1123SubdomainFaults(claim)) faults.invalid('name', name, `PVC name ${JSON.stringify(claim)}: ${fault}`)
 }
