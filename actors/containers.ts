@@ -79,6 +79,10 @@ export const containers: Actor<ContainersProtocol & Revisable<ContainersArgs>, C
       const provided = yield* ask(ctx.port(shellPort), volumeTimeoutMs, 'provide', place)
       return provided.ok ? undefined : refuse(provided.error.code, provided.error.detail)
     },
+    *readVolumeFile(ctx, _state, file) {
+      const read = yield* ask(ctx.port(shellPort), volumeTimeoutMs, 'readVolumeFile', file)
+      return read.ok ? read.value : null
+    },
     *measure(ctx, _state, volumes) {
       const measured = yield* ask(ctx.port(shellPort), volumeTimeoutMs, 'measure', volumes)
       return measured.ok ? measured.value : refuse(measured.error.code, measured.error.detail)

@@ -84,6 +84,7 @@ export const runc: Actor<Protocol, Record<never, never>, RuncState> = {
 
     openVolume: (ctx, _state, volume) => ofPort(ctx, 'openVolume', volume),
     provide: (ctx, _state, place) => ofPort(ctx, 'provide', place),
+    readVolumeFile: (ctx, _state, file) => ofPort(ctx, 'readVolumeFile', file),
     measure: (ctx, _state, volumes) => ofPort(ctx, 'measure', volumes),
     forget: (ctx, _state, volume) => ofPort(ctx, 'forget', volume),
     refresh: (ctx, _state, volumes) => ofPort(ctx, 'refresh', volumes),

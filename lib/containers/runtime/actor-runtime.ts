@@ -14,6 +14,7 @@ import type {
   OpenedVolume,
   SignalName,
   TalkEnd,
+  VolumeFile,
   VolumeFiles,
   Work
 } from '../../kubernetes/kubelet/index.js'
@@ -81,6 +82,11 @@ export abstract class ActorRuntime {
     const place = { volume, type, ...(mountAt !== undefined && { mountAt }) }
     const provided = yield* this.reach<void>(() => ask(this.#options.actor, this.#startTimeoutMs, 'provide', place))
     return provided.ok ? undefined : provided.error.detail
+  }
+
+  *readVolumeFile(file: VolumeFile): Flow<Uint8Array | null> {
+    const read = yield* ask(this.#options.actor, listTimeoutMs, 'readVolumeFile', file)
+    return read.ok ? read.value : null
   }
 
   *measure(names: readonly string[]): Flow<Readonly<Record<string, number>>> {

@@ -20,6 +20,7 @@ import type {
   SandboxReport,
   SignalName,
   TalkEnd,
+  VolumeFile,
   VolumeFiles,
   Work
 } from '../../kubernetes/kubelet/index.js'
@@ -64,6 +65,8 @@ export interface VolumeService {
   openVolume(volume: VolumeFiles): OpenedVolume
   /** Sees to what a pod wants at a path of a volume that the node has. Refused with what is wrong. */
   provide(place: { readonly volume: VolumeFiles; readonly type: string; readonly mountAt?: string }): void
+  /** Null: no plain file of at most that size is there. */
+  readVolumeFile(file: VolumeFile): Uint8Array | null
   /** How many bytes these volumes hold. */
   measure(volumes: { readonly names: readonly string[] }): Readonly<Record<string, number>>
   /** Removes a volume with all that is in it. */

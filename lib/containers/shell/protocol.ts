@@ -16,6 +16,7 @@ import type {
   OpenedVolume,
   SignalName,
   TalkEnd,
+  VolumeFile,
   VolumeFiles
 } from '../../kubernetes/kubelet/index.js'
 import type { PortKind, Stream } from '../../runtime/actor/index.js'
@@ -38,6 +39,8 @@ export interface ShellProtocol {
   provideSubPath(place: { readonly volume: ShellVolume; readonly base: string; readonly subPath: string }): boolean
   /** How many bytes these volumes hold. */
   measure(volumes: { readonly names: readonly string[] }): Readonly<Record<string, number>>
+  /** Null: no plain file of at most that size is there. */
+  readVolumeFile(file: VolumeFile): Uint8Array | null
   /** Starts a process. Refused with `invalid`, `exists` (the id), `not found` (a volume, or the command) or `overloaded`. */
   run(run: ShellRun): void
   /** A command beside a run, in its filesystem and environment: what exec probes and `kubectl exec` do. `not found`: no such run. */

@@ -165,6 +165,10 @@ export class SimulatedRuntime implements ContainerRuntime {
     return done(undefined)
   }
 
+  readVolumeFile(): Flow<null> {
+    return done(null)
+  }
+
   measure(): Flow<Readonly<Record<string, number>>> {
     return done({})
   }

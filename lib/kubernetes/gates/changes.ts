@@ -18,5 +18,10 @@ export const changes = {
   PodHostFieldsInSpec: '1.37', // An error of shareProcessNamespace has its true path.
   TemplateImageVolumeNeedsReference: '1.37', // As that of a pod does.
   NodeProviderIDSetOnce: '1.37', // A change is invalid, no longer forbidden.
+  PodResizeValidator: '1.36', // Admission refuses a resize that the node can never hold.
+  ContainerEventsWithoutName: '1.35', // "Container created", "Container started".
+  ResizeEventsWithGeneration: '1.35', // ResizeStarted is new, and all show the resources.
+  SandboxConditionReason: '1.37', // PodReadyToStartContainers says why it is false.
+  PullSecretWarningAfterFailure: '1.37', // A missing pull secret is told only if the pull fails.
   MutatingAdmissionPolicyV1: '1.36'
 } as const satisfies Readonly<Record<string, KubernetesVersion>>

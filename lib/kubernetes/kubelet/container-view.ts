@@ -2,7 +2,7 @@
 //
 // Times are milliseconds of the cluster's clock. Values are replaced, never changed: a planner may keep what it was given.
 
-import { type Container, type ContainerStatus, isToRestart, type Pod } from '../kinds/index.js'
+import { type Container, type ContainerStatus, isToRestart, mayRestartAll, type Pod, restartsAll } from '../kinds/index.js'
 import type { PodAllocation } from './pods/resize.js'
 
 /** One run of a container, from its start to its removal. */
@@ -67,7 +67,7 @@ export interface PodView {
   readonly podIp: string | undefined
   readonly startedAtMs: number | undefined // When this kubelet first took it: status.startTime.
   /** What its containers have of the node, and why that is not what they ask for. Absent: they have it. */
-  readonly allocation?: Pick<PodAllocation, 'given' | 'refusal' | 'keptBy'>
+  readonly allocation?: Pick<PodAllocation, 'given' | 'givenSpec' | 'refusal' | 'keptBy'>
   /** The pod as a whole is over or being ended: nothing is started any more. */
   readonly ending: PodEnding | undefined
 }
@@ -106,4 +106,20 @@ export function isFollowed(pod: Pod, container: Container, exitCode: number): bo
   const isInit = pod.spec.initContainers?.some(({ name }) => name === container.name) === true
   // An init container that succeeded is done.
   return !(isInit && !isSidecar(container) && exitCode === 0) && isToRestart(pod.spec, container, exitCode)
+}
+
+/** What the status says of a container that was removed for a restart of all. */
+export const removedForRestart = {
+  reason: 'RestartingAllContainers',
+  message: 'The container is removed because RestartAllContainers in place'
+}
+
+/** Returns the run whose exit has all containers restarted, until they are removed. */
+export function causeOfRestart(pod: Pod, views: PodView['containers']): ContainerRun | undefined {
+  if (!mayRestartAll(pod.spec)) return undefined
+  for (const container of containersOf(pod)) {
+    const run = views.get(container.name)?.run
+    if (run?.phase === 'exited' && restartsAll(container, run.exitCode ?? 0) && !isEphemeral(pod, container.name)) return run
+  }
+  return undefined
 }

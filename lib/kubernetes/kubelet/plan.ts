@@ -4,10 +4,21 @@
 // As upstream's computePodActions: init containers one after the other, sidecars among them stay and are restarted; regular
 // containers once all that is done; what failed its liveness or startup probe is stopped; what exited is started again as the
 // restart policy says, not before its back-off; sidecars are stopped when the last regular container is over for good.
+// An exit whose rule restarts all containers comes before all that: the others are stopped, and the pod begins again in its sandbox.
 
 import type { Container, Pod } from '../kinds/index.js'
 import { parseTime } from '../object/index.js'
-import { type ContainerView, containersOf, isFollowed, isOutdated, isSidecar, type PodView, viewOf } from './container-view.js'
+import {
+  type ContainerView,
+  causeOfRestart,
+  containersOf,
+  isEphemeral,
+  isFollowed,
+  isOutdated,
+  isSidecar,
+  type PodView,
+  viewOf
+} from './container-view.js'
 
 export interface Plan {
   readonly start: readonly Container[]
@@ -16,13 +27,16 @@ export interface Plan {
   readonly over: boolean
   /** The deadline of the pod has passed: it is to fail. */
   readonly overdue: boolean
+  /** All containers have ended for a restart, and are to be removed. */
+  readonly reset?: true
   /** When to plan again though nothing happened; Infinity if never. */
   readonly wakeAtMs: number
 }
 
 export interface Stop {
   readonly container: Container
-  readonly why: 'liveness' | 'startup' | 'hook' | 'image' | 'resize' | 'pod' // hook: its postStart failed. image: it is to run another one.
+  /** hook: its postStart failed. image: it is to run another one. all: all containers are restarted. */
+  readonly why: 'liveness' | 'startup' | 'hook' | 'image' | 'resize' | 'all' | 'pod'
 }
 
 interface Draft {
@@ -31,6 +45,8 @@ interface Draft {
   wakeAtMs: number
 }
 
+/** No back-off slows a restart of all containers. Upstream's kubelet looks at its runtime this often, which does. */
+const restartAllMs = 1_000
 const never = Number.POSITIVE_INFINITY
 const planOf = ({ start, stop, wakeAtMs }: Draft, overdue: boolean, over: boolean): Plan => ({ start, stop, wakeAtMs, overdue, over })
 
@@ -39,6 +55,8 @@ export function planPod(pod: Pod, view: PodView, nowMs: number): Plan {
   const deadlineMs = deadlineOf(pod, view)
   const overdue = view.ending === undefined && nowMs >= deadlineMs
   if (view.ending === undefined && !overdue) {
+    const cause = causeOfRestart(pod, view.containers)
+    if (cause !== undefined) return planRestart(pod, view, nowMs, (cause.finishedAtMs ?? cause.startedAtMs) + restartAllMs)
     const finished = isFinished(pod, view)
     if (finished) stopAll(pod, view, draft)
     else planRunning(pod, view, nowMs, draft)
@@ -48,6 +66,16 @@ export function planPod(pod: Pod, view: PodView, nowMs: number): Plan {
   if (overdue) return planOf(draft, overdue, false)
   stopAll(pod, view, draft)
   return planOf(draft, overdue, isIdle(pod, view))
+}
+
+function planRestart(pod: Pod, view: PodView, nowMs: number, dueMs: number): Plan {
+  const left = containersOf(pod).filter(({ name }) => {
+    const { run, busy } = viewOf(view, name)
+    return (busy !== undefined || run?.phase === 'running') && !isEphemeral(pod, name)
+  })
+  const stop = left.filter(({ name }) => viewOf(view, name).busy === undefined).map((container): Stop => ({ container, why: 'all' }))
+  const plan = planOf({ start: [], stop, wakeAtMs: dueMs > nowMs ? dueMs : deadlineOf(pod, view) }, false, false)
+  return left.length === 0 && dueMs <= nowMs ? { ...plan, reset: true } : plan
 }
 
 /** Nothing of it runs or is being started or stopped. */

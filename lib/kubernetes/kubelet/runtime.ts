@@ -68,6 +68,13 @@ export interface OpenedVolume {
   readonly missing: readonly string[] // The paths of the first of them.
 }
 
+/** A file in an emptyDir. Its links are followed as if the volume were the root. */
+export interface VolumeFile {
+  readonly volume: string
+  readonly path: string
+  readonly bytesMax: number
+}
+
 export interface ContainerReport {
   readonly config: Pick<ContainerConfig, 'id' | 'pod' | 'name' | 'attempt' | 'init' | 'image' | 'imageId'> & {
     readonly imageAsked?: string
@@ -267,6 +274,8 @@ export interface ContainerRuntime {
   provide(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined>
   /** Brings new files to volumes of containers that run. */
   refresh(volumes: readonly VolumeFiles[]): void
+  /** Null: no plain file of at most that size is there. */
+  readVolumeFile(file: VolumeFile): Flow<Uint8Array | null>
   /** How many bytes these volumes hold. */
   measure(names: readonly string[]): Flow<Readonly<Record<string, number>>>
   /** Removes a volume with all that is in it. */

@@ -2,5 +2,5 @@
 // thread does not have to load those.
 
 export { podQuality } from './pod-quality.js'
-export { podLimits, podRequests } from './pod-resources.js'
+export { podLimits, podRequests, podTotals } from './pod-resources.js'
 export { countedKind, countsFor, isCountedOnly, type Usage, unstated, usageOf } from './quota-usage.js'

@@ -12,6 +12,15 @@ export const podRequests = (spec: PodShape): ReadonlyMap<string, Quantity> => su
 /** The same of their limits. */
 export const podLimits = (spec: PodShape): ReadonlyMap<string, Quantity> => sumOf(spec, container => container.resources?.limits)
 
+/** Of the whole pod: its own amounts count in place of its containers', and its overhead is added. */
+export function podTotals(spec: PodShape, kind: 'requests' | 'limits'): ReadonlyMap<string, Quantity> {
+  const sums = sumOf(spec, container => container.resources?.[kind])
+  for (const name in spec.resources?.[kind]) sums.delete(name)
+  add(sums, spec.resources?.[kind])
+  for (const name in spec.overhead) if (kind === 'requests' || sums.get(name)?.nano) add(sums, { [name]: spec.overhead[name] as string })
+  return sums
+}
+
 function sumOf(spec: PodShape, listOf: (container: Container) => Amounts | undefined): Sums {
   const side: Sums = new Map()
   for (const container of spec.containers) add(side, listOf(container))

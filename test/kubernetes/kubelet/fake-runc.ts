@@ -11,7 +11,7 @@ export interface FakeRunc {
   readonly images: Map<string, ImageStatus>
 }
 
-type Protocol = Omit<RuntimeProtocol, 'openVolume' | 'provide' | 'measure' | 'forget'>
+type Protocol = Omit<RuntimeProtocol, 'openVolume' | 'provide' | 'measure' | 'readVolumeFile' | 'forget'>
 
 const sizeBytes = 60_000_000
 

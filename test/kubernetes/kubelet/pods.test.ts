@@ -512,6 +512,7 @@ t.test('containers that are to have more or less', t => {
   const told: unknown[] = []
   const host = {
     resize: () => room,
+    gates: new Set(),
     recorder: { event: (_about: unknown, _type: string, reason: string) => events.push(reason) },
     ctx: { run: (flow: Generator) => flow.next() },
     runtime: { resize: ({ resources }: Resize) => done({ ok: told.push(cgroupFiles(resources)['cpu.weight']) > 0 }) }

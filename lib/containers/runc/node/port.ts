@@ -51,6 +51,7 @@ export const loadRunc: PortLoader = async () => services => (owner, post) => {
 
       openVolume: (ctx, _, volume) => call(ctx, ({ parts }) => parts.volumes.open(volume)),
       provide: (ctx, _, place) => call(ctx, ({ parts }) => parts.volumes.provide(place)),
+      readVolumeFile: (ctx, _, file) => call(ctx, ({ parts }) => parts.volumes.readFile(file)),
       measure: (ctx, _, { names }) => call(ctx, ({ parts }) => parts.volumes.measure(names)),
       forget: (ctx, _, { name }) => call(ctx, ({ parts }) => parts.volumes.forget(name)),
       refresh: (ctx, _, volumes) => call(ctx, ({ parts }) => parts.volumes.refresh(volumes)),

@@ -11,7 +11,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { getSystemErrorMap, isDeepStrictEqual } from 'node:util'
 import { idMapping } from '../../../io/namespace/node/index.js'
-import type { ContainerConfig, Mount, OpenedVolume, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import type { ContainerConfig, Mount, OpenedVolume, VolumeFile, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
 import {
   giveToGroup,
   LastingDirectory,
@@ -24,7 +24,7 @@ import {
 } from '../../directories/index.js'
 import { writeAtomically } from './atomic-writer.js'
 import { withMappedOwners } from './owners.js'
-import { baseOf, makeMountPoint, provideHostPath, subPathOf } from './places.js'
+import { baseOf, makeMountPoint, provideHostPath, readPlainFile, subPathOf } from './places.js'
 
 /** The namespaces of the node. Paths are as its commands see them. */
 export interface VolumesNode {
@@ -189,6 +189,10 @@ export class NodeVolumes {
   async refresh(volumes: readonly VolumeFiles[]): Promise<void> {
     for (const volume of volumes.filter(({ kept, isFrozen }) => !kept && isFrozen !== true))
       await this.#forPod(volume.name.split('/')[0] as string, async pod => this.#project(pod, withMappedOwners(volume, this.#ids)))
+  }
+
+  async readFile({ volume, path: at, bytesMax }: VolumeFile): Promise<Uint8Array | null> {
+    return readPlainFile(this.#node.fromOutside(this.#emptyDirFolder(volume)), at, bytesMax).catch(() => null)
   }
 
   /** Of emptyDirs on disk. */

@@ -50,6 +50,20 @@ export function makeMountPoint(top: string, at: string, isDirectory: boolean): v
   resolve(top, at, { make })?.handle.close()
 }
 
+/** Null: it is something else, or larger. What a container appends meanwhile is not read. */
+export async function readPlainFile(top: string, at: string, bytesMax: number): Promise<Uint8Array | null> {
+  const { handle } = found(resolve(top, at, { isRoot: true }))
+  try {
+    const { size } = handle.stats
+    if (!handle.stats.isFile() || size > bytesMax) return null
+    const file = await fs.promises.open(handle.path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK)
+    const { buffer, bytesRead } = await file.read(new Uint8Array(size), 0, size, 0).finally(() => file.close())
+    return buffer.subarray(0, bytesRead)
+  } finally {
+    handle.close()
+  }
+}
+
 function found(resolved: Resolved | undefined): Resolved {
   if (resolved === undefined) throw new Error('no such file or directory')
   return resolved

@@ -1,11 +1,19 @@
 // FileAccess: single files of a run, read and written for its owner, with the run's own rights.
 
+import type { VolumeFile } from '../../../kubernetes/kubelet/index.js'
 import { type Refusal, refuse } from '../../../runtime/actor/index.js'
-import { FileFault, type FileView, faultTexts } from '../../filesystem/index.js'
+import { FileFault, type FileView, faultTexts, type ShellVolumes, viewOf } from '../../filesystem/index.js'
 import type { ShellEntry, ShellWrite } from '../index.js'
 
 export const readFrom = async (fs: FileView | undefined, path: string): Promise<Uint8Array | null> =>
   fs === undefined ? null : await fs.readFileBuffer(path).catch(() => null)
+
+export async function readVolumeFile(volumes: ShellVolumes, { volume, path, bytesMax }: VolumeFile): Promise<Uint8Array | null> {
+  const mount = volumes.get(volume)
+  const fs = mount && viewOf(mount)
+  const stat = await fs?.stat(`/${path}`).catch(() => undefined)
+  return stat === undefined || stat.special !== undefined || stat.size > bytesMax ? null : readFrom(fs, `/${path}`)
+}
 
 export async function lookAt(fs: FileView, path: string): Promise<ShellEntry | Refusal> {
   try {

@@ -36,7 +36,7 @@ import {
   type ShellWrite
 } from '../index.js'
 import { notFound, runToEnd, ShellCommand } from './command.js'
-import { lookAt, readFrom, writeTo } from './file-access.js'
+import { lookAt, readFrom, readVolumeFile, writeTo } from './file-access.js'
 import { PipeInput } from './input.js'
 import { Output } from './output.js'
 import { OwnerAsks } from './owner-asks.js'
@@ -106,6 +106,7 @@ function shellActor(shell: Shell, owner: string, scratch: string): AnyActor {
     removeVolume: (ctx, _, { name }) => shell.begin(ctx, shell.volumes.remove(name)),
     provide: (ctx, _, place) => shell.begin(ctx, shell.volumes.provide(place).then(unfit)),
     provideSubPath: (ctx, _, place) => shell.begin(ctx, provideSubPath(shell.volumes, place)),
+    readVolumeFile: (ctx, _, file) => shell.begin(ctx, readVolumeFile(shell.volumes, file)),
     measure: (_, __, { names }) => Object.fromEntries(names.map(name => [name, shell.volumes.get(name)?.tree.bytes ?? 0])),
     run: (ctx, _, run) => shell.reserve(run) ?? shell.begin(ctx, shell.run(run)),
     exec: (ctx, _, command) =>

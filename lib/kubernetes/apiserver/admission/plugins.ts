@@ -18,6 +18,7 @@ import { namespaceLifecycle } from './plugins/namespace-lifecycle.js'
 import { nodeRestriction } from './plugins/node-restriction.js'
 import { ownerReferences } from './plugins/owner-references.js'
 import { podLimit } from './plugins/pod-limit.js'
+import { nodeDeclaredFeatureValidator, podResizeValidator } from './plugins/pod-resize.js'
 import { podTopologyLabels } from './plugins/pod-topology-labels.js'
 import { priority } from './plugins/priority.js'
 import { resourceQuota } from './plugins/resource-quota.js'
@@ -57,6 +58,8 @@ export const plugins: readonly Plugin[] = [
   certificateSubjectRestriction,
   defaultIngressClass,
   podTopologyLabels,
+  nodeDeclaredFeatureValidator,
+  podResizeValidator,
   mutatingPolicies,
   mutatingWebhooks,
   // What upstream's registries do, between mutating and validating admission.

@@ -5,6 +5,7 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, isNotFound, resources } from '../../client/index.js'
+import type { Gates } from '../../gates/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
 import { factsOf, type NodeFacts as KnownNode } from '../../scheduler/index.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
@@ -39,9 +40,11 @@ export class PodAdmission {
   readonly #name: string
   readonly #own: KnownNode // What the kubelet itself says of it.
   readonly #pressure: NodePressure
+  readonly #gates: Gates
   #read: { readonly node: KnownNode; readonly atMs: number } | undefined
 
-  constructor(ctx: ClientContext, client: ApiClient, facts: NodeFacts, pressure: NodePressure) {
+  constructor(ctx: ClientContext, client: ApiClient, facts: NodeFacts, pressure: NodePressure, gates: Gates) {
+    this.#gates = gates
     this.#ctx = ctx
     this.#client = client
     this.#name = facts.name
@@ -60,7 +63,7 @@ export class PodAdmission {
       ['memory', seat.requests.memory, allocatable.memory],
       ['cpu', seat.requests.milliCpu, allocatable.milliCpu]
     ] as const) {
-      if (requested <= capacity) continue
+      if (requested <= capacity || this.#gates.has('PodResizeValidator')) continue
       const message = `Node didn't have enough capacity: ${resource}, requested: ${requested}, capacity: ${capacity}`
       return { reason: 'Infeasible', message }
     }
@@ -90,7 +93,7 @@ export class PodAdmission {
   }
 
   #decide(pod: Pod, seat: Seat, { shortages, unfit }: Judgement, others: () => readonly Pod[]): Verdict {
-    const refused = this.#pressure.refusal(pod, this.#ctx.clusterMs) ?? forbiddenSysctl(pod) ?? foreignness(pod)
+    const refused = this.#pressure.refusal(pod, this.#ctx.clusterMs) ?? forbiddenSysctl(pod, this.#gates) ?? foreignness(pod)
     if (refused !== undefined) return { rejection: refused }
     const [shortage] = shortages
     if (shortage === undefined && unfit === undefined) return this.#admit(pod, seat, admitted)

@@ -1,6 +1,7 @@
 // Predicates: whether a pod that was bound to this node may run here. Pure. A scheduler has asked the same before, but nobody asks it who
 // sets `nodeName`. Checks, their order, reasons and texts are upstream's (pkg/kubelet/lifecycle/predicate.go).
 
+import type { Gates } from '../../gates/index.js'
 import type { Pod } from '../../kinds/index.js'
 import {
   addResources,
@@ -110,13 +111,16 @@ const safeSysctls = new Set([
   'net.ipv4.tcp_wmem'
 ])
 
-export function forbiddenSysctl({ spec }: Pod): Rejection | undefined {
+const laterSysctls = ['net.ipv4.tcp_slow_start_after_idle', 'net.ipv4.tcp_notsent_lowat']
+
+export function forbiddenSysctl({ spec }: Pod, gates?: Gates): Rejection | undefined {
   for (const { name } of spec.securityContext?.sysctls ?? []) {
     const plain = name.replaceAll('/', '.')
     const isNet = plain.startsWith('net.')
     const isShared = isNet ? spec.hostNetwork === true : spec.hostIPC === true
-    const why = safeSysctls.has(plain) ? `not allowed with host ${isNet ? 'net' : 'ipc'} enabled` : 'not allowlisted'
-    if (isShared || !safeSysctls.has(plain)) return { reason: 'SysctlForbidden', message: `forbidden sysctl: "${plain}" ${why}` }
+    const isSafe = safeSysctls.has(plain) || (laterSysctls.includes(plain) && gates?.has('1.37'))
+    const why = isSafe ? `not allowed with host ${isNet ? 'net' : 'ipc'} enabled` : 'not allowlisted'
+    if (isShared || !isSafe) return { reason: 'SysctlForbidden', message: `forbidden sysctl: "${plain}" ${why}` }
   }
   return undefined
 }

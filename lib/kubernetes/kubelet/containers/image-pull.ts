@@ -2,7 +2,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type BackOffEntry, goDuration, retryAtMs, tried } from '../crash-back-off.js'
-import { fetchPullSecrets } from '../inputs/pull-secrets.js'
+import { fetchPullSecrets, warnOfMissing } from '../inputs/pull-secrets.js'
 import { byFault } from '../pod-faults.js'
 import { type PodHost, type Subject, subjectOf } from '../pod-host.js'
 import type { Pull, PulledImage, PullOptions, PullProgress } from '../runtime.js'
@@ -62,7 +62,8 @@ export function* pullImage(host: PodHost, request: PullRequest): Flow<Pulled> {
   // Under a fault the node does not have the image, and its registry is down.
   const isDown = (found !== undefined || registries) && subject.container !== undefined && faults.failsPull(subject.pod, subject.container)
   if (found !== undefined && !isDown && (policy !== 'Always' || !programs)) {
-    if (programs) recorder.event(about, 'Normal', 'Pulled', `Container image "${image}" already present on machine`)
+    const access = host.gates.has('KubeletEnsureSecretPulledImages') ? ' and can be accessed by the pod' : ''
+    if (programs) recorder.event(about, 'Normal', 'Pulled', `Container image "${image}" already present on machine${access}`)
     return found
   }
   if (policy === 'Never') {
@@ -87,11 +88,14 @@ function* pull(host: PodHost, request: PullRequest): Flow<Pull | undefined> {
   const { recorder, runtime, ctx } = host
   const { image, subject } = request
   const { registries } = runtime.capabilities
-  const secrets = registries ? yield* fetchPullSecrets(host, subject.pod) : []
+  const { secrets, missing } = registries ? yield* fetchPullSecrets(host, subject.pod) : { secrets: [], missing: [] }
+  const warnsLate = host.gates.has('PullSecretWarningAfterFailure')
+  if (!warnsLate) warnOfMissing(host, subject.pod, missing)
   const about = subjectOf(subject)
   recorder.event(about, 'Normal', 'Pulling', `Pulling image "${image}"`)
   const beganMs = ctx.nowMs
   const pulled = yield* runtime.pullImage(image, { secrets, watch: watcher(host, request) })
+  if (warnsLate && pulled?.ok === false) warnOfMissing(host, subject.pod, missing)
   if (pulled?.ok !== true) return pulled
   const took = goDuration(registries ? Math.round(ctx.nowMs - beganMs) : 0)
   const message = `Successfully pulled image "${image}" in ${took} (${took} including waiting). Image size: ${pulled.sizeBytes ?? 0} bytes.`

@@ -6,7 +6,15 @@
 
 import { type Container, type ContainerStatus, isToRestart, type Pod } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
-import { type ContainerRun, type ContainerView, containersOf, isEphemeral, isSidecar, newContainerView } from '../container-view.js'
+import {
+  type ContainerRun,
+  type ContainerView,
+  containersOf,
+  isEphemeral,
+  isSidecar,
+  newContainerView,
+  removedForRestart
+} from '../container-view.js'
 import type { ContainerExit, ContainerReport } from '../runtime.js'
 
 export function recovered(pod: Pod, reports: readonly ContainerReport[], nowMs: number): Map<string, ContainerView> {
@@ -20,7 +28,7 @@ export function recovered(pod: Pod, reports: readonly ContainerReport[], nowMs: 
   for (const { name } of containersOf(pod)) {
     const own = reports.filter(({ config }) => config.name === name).sort((a, b) => b.config.attempt - a.config.attempt)
     const status = statuses.find(one => one.name === name)
-    views.set(name, own.length > 0 ? fromReports(own, status) : fromStatus(pod, status, anew, nowMs))
+    views.set(name, removed(own, status, nowMs) ?? (own.length > 0 ? fromReports(own, status) : fromStatus(pod, status, anew, nowMs)))
   }
   return views
 }
@@ -36,6 +44,14 @@ export function inNewSandbox(pod: Pod, views: ReadonlyMap<string, ContainerView>
     const { run, restartCount = 0 } = views.get(name) ?? {}
     return run === undefined ? [] : [[name, { ...newContainerView, last: run, restartCount: restartCount + 1 }] as const]
   })
+}
+
+/** Of one that waits for its turn in a restart of all containers: the exit that its runtime still knows has been dealt with. */
+function removed(reports: readonly ContainerReport[], status: ContainerStatus | undefined, nowMs: number): ContainerView | undefined {
+  if (status?.state?.waiting === undefined || status.lastState?.terminated?.reason !== removedForRestart.reason) return undefined
+  const { restartCount, lastState } = status
+  if (reports.some(({ config }) => config.attempt >= restartCount)) return undefined
+  return { ...newContainerView, last: exitedRun(lastState, status, nowMs), restartCount, waiting: removedForRestart }
 }
 
 function fromReports(reports: readonly ContainerReport[], status: ContainerStatus | undefined): ContainerView {

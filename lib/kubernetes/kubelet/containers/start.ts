@@ -38,7 +38,7 @@ export function* startContainer(host: PodHost, asked: StartRequest): Flow<StartR
     const imageId = ofVolumes.get(volume.of ?? '')
     return imageId === undefined ? volume : { ...volume, imageId }
   })
-  const environment = programs ? yield* fetchEnvironment(host, pod, container, podIp) : ({ ok: true, env: {} } as const)
+  const environment = programs ? yield* fetchEnvironment(host, pod, container, podIp, pulled.simulated) : ({ ok: true, env: {} } as const)
   const refusal = environment.ok
     ? (rootRefusal(pod, container, pulled.user) ??
       (programs ? (nameRefusal(pod, host.facts.name) ?? subPathRefusal(container, environment.env)) : undefined))
@@ -50,11 +50,12 @@ export function* startContainer(host: PodHost, asked: StartRequest): Flow<StartR
   if (!started.ok)
     return failed(host, request, started.error.code === 'unfit' ? 'CreateContainerConfigError' : 'RunContainerError', started.error.detail)
   const subject = subjectOf({ pod, container, init })
+  const isNamed = !host.gates.has('ContainerEventsWithoutName')
   // By the thousand, events are most of the writes: simulated containers tell of their start, and leave out how it came about.
-  if (programs) host.recorder.event(subject, 'Normal', 'Created', `Created container: ${container.name}`)
+  if (programs) host.recorder.event(subject, 'Normal', 'Created', isNamed ? `Created container: ${container.name}` : 'Container created')
   const { exit, notes, events = [] } = started.value
   if (exit?.reason === 'StartError') host.recorder.event(subject, 'Warning', 'Failed', `Error: ${exit.message}`)
-  else host.recorder.event(subject, 'Normal', 'Started', `Started container ${container.name}`)
+  else host.recorder.event(subject, 'Normal', 'Started', isNamed ? `Started container ${container.name}` : 'Container started')
   for (const note of notes) host.recorder.event(subject, 'Normal', 'StandIn', note)
   for (const { type, reason, message } of events) host.recorder.event(subject, type, reason, message)
   if (started.value.moved !== undefined) host.ctx.run(annotateHostPorts(host, pod, started.value))

@@ -46,7 +46,7 @@ export class ContainerStops {
     const { pod } = this.#owner
     this.#host.recorder.event(subjectOf({ pod, container, init }), 'Normal', 'Killing', killingText(container, why))
     const timeoutMs = graceMs(pod, container, why, ending?.graceSeconds)
-    const hook = container.lifecycle?.preStop
+    const hook = why === 'all' ? undefined : container.lifecycle?.preStop
     const stopping = { why, killAtMs: this.#host.ctx.clusterMs + timeoutMs, hooked: false, told: false }
     this.#stopping ??= new Map()
     this.#stopping.set(container.name, stopping)

@@ -16,6 +16,7 @@ const retryMs = 1_000 // Real.
 
 /** `endingSeconds`: what its pod's end leaves it in place of the pod's own. */
 export function graceMs({ metadata, spec }: Pod, container: Container, why: Stop['why'], endingSeconds?: number): number {
+  if (why === 'all') return graceSecondsMin * 1000
   const probe = why === 'liveness' || why === 'startup' ? probeOf(container, why) : undefined
   const own = spec.terminationGracePeriodSeconds ?? graceSecondsDefault
   const seconds =
@@ -33,6 +34,7 @@ export const overdue = {
 /** What the event of its end says. */
 export function killingText({ name }: Container, why: Stop['why']): string {
   if (why === 'pod') return `Stopping container ${name}`
+  if (why === 'all') return 'killing'
   if (why === 'hook') return 'FailedPostStartHook'
   if (why === 'resize') return `Container ${name} resize requires restart`
   return `Container ${name} ${why === 'image' ? 'definition changed' : `failed ${why} probe`}, will be restarted`

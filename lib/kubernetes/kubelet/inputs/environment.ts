@@ -2,13 +2,14 @@
 // ConfigMaps and Secrets it needs are fetched before and handed in.
 
 import { decodeBase64, joinHostPort, utf8Text } from '../../../runtime/std/index.js'
-import type { ConfigMap, Container, Pod, Secret, Service } from '../../kinds/index.js'
+import type { ConfigMap, Container, EnvVar, Pod, Secret, Service } from '../../kinds/index.js'
 import { setOwn } from '../../object/index.js'
 import { type DownwardFacts, fieldValue, outerLimits, resourceValue } from './downward-api.js'
 
 export interface Sources {
   configMap(name: string): ConfigMap | undefined
   secret(name: string): Secret | undefined
+  readonly fileValues?: ReadonlyMap<EnvVar, string>
 }
 
 export type EnvironmentResult =
@@ -78,14 +79,8 @@ function secretData({ name = '', optional }: { name?: string; optional?: boolean
   return Object.fromEntries(Object.entries(found?.data ?? {}).map(([key, value]) => [key, utf8(value)]))
 }
 
-function variableValue(
-  pod: Pod,
-  container: Container,
-  { valueFrom }: NonNullable<Container['env']>[number],
-  sources: Sources,
-  facts: DownwardFacts
-): string | undefined {
-  const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = valueFrom ?? {}
+function variableValue(pod: Pod, container: Container, variable: EnvVar, sources: Sources, facts: DownwardFacts): string | undefined {
+  const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = variable.valueFrom ?? {}
   if (fieldRef !== undefined) {
     const value = fieldValue(pod, fieldRef.fieldPath, facts)
     if (value === undefined) throw new Missing(`unsupported fieldPath: ${fieldRef.fieldPath}`)
@@ -99,7 +94,7 @@ function variableValue(
   }
   if (configMapKeyRef !== undefined) return keyOf('ConfigMap', configMapKeyRef, configMapData(configMapKeyRef, sources), pod)
   if (secretKeyRef !== undefined) return keyOf('Secret', secretKeyRef, secretData(secretKeyRef, sources), pod)
-  throw new Missing('fileKeyRef is not supported by this kubelet')
+  return sources.fileValues?.get(variable)
 }
 
 function keyOf(

@@ -9,6 +9,7 @@ import type { PodHost } from '../pod-host.js'
 import type { WantedToken } from '../volumes/volumes.js'
 import { fetchDevices } from './devices.js'
 import type { DownwardFacts } from './downward-api.js'
+import { fetchFileValues } from './env-files.js'
 import { type EnvironmentResult, environment, environmentSources, serviceVariables } from './environment.js'
 
 const tokenAgeMsMax = 24 * 3_600_000
@@ -20,7 +21,14 @@ export interface FetchedToken {
   readonly renewAtMs: number
 }
 
-export function* fetchEnvironment(host: PodHost, pod: Pod, container: Container, podIp: string): Flow<EnvironmentResult> {
+/** A simulated container does not wait for a file of variables: the program that should write it is mostly simulated too. */
+export function* fetchEnvironment(
+  host: PodHost,
+  pod: Pod,
+  container: Container,
+  podIp: string,
+  isSimulated: boolean
+): Flow<EnvironmentResult> {
   const needed = environmentSources(container)
   const configMaps = yield* fetchAll<ConfigMap>(host, pod, resources.configMaps, needed.configMaps)
   const secrets = yield* fetchAll<Secret>(host, pod, resources.secrets, needed.secrets)
@@ -28,7 +36,9 @@ export function* fetchEnvironment(host: PodHost, pod: Pod, container: Container,
   const links = pod.spec.enableServiceLinks !== false
   const services = yield* host.services.known()
   if (services === undefined) return { ok: false, message: 'services have not yet been read at least once, cannot construct envvars' }
-  const sources = { configMap: (name: string) => configMaps.get(name), secret: (name: string) => secrets.get(name) }
+  const fileValues = yield* fetchFileValues(host, pod, container, isSimulated)
+  if (typeof fileValues === 'string') return { ok: false, message: fileValues }
+  const sources = { fileValues, configMap: (name: string) => configMaps.get(name), secret: (name: string) => secrets.get(name) }
   const devices = yield* fetchDevices(host, pod, container)
   if (!devices.ok) return devices
   const given = { ...serviceVariables(services, links, namespace), ...devices.env }

@@ -12,16 +12,21 @@ const keys = new Map([
   ['kubernetes.io/dockercfg', '.dockercfg']
 ])
 
-export function* fetchPullSecrets(host: PodHost, pod: Pod): Flow<readonly string[]> {
+export function* fetchPullSecrets(
+  host: PodHost,
+  pod: Pod
+): Flow<{ readonly secrets: readonly string[]; readonly missing: readonly string[] }> {
   const names = new Set((pod.spec.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name])))
   const found = yield* fetchAll<Secret>(host, pod, resources.secrets, names)
-  const missing = [...names].filter(name => !found.has(name))
-  if (missing.length > 0) {
-    const message = `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`
-    host.recorder.event(subjectOf({ pod }), 'Warning', 'FailedToRetrieveImagePullSecret', message)
-  }
-  return [...found.values()].flatMap(({ type = '', data }) => {
+  const secrets = [...found.values()].flatMap(({ type = '', data }) => {
     const text = data?.[keys.get(type) ?? '']
     return text === undefined ? [] : [utf8Text(decodeBase64(text))]
   })
+  return { secrets, missing: [...names].filter(name => !found.has(name)) }
+}
+
+export function warnOfMissing(host: PodHost, pod: Pod, missing: readonly string[]): void {
+  if (missing.length === 0) return
+  const message = `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`
+  host.recorder.event(subjectOf({ pod }), 'Warning', 'FailedToRetrieveImagePullSecret', message)
 }

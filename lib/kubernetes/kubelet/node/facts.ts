@@ -1,6 +1,7 @@
 // NodeArgs: what a kubelet is told of its node, and what it makes of it. Pure.
 
 import { familyOf } from '../../../runtime/std/index.js'
+import { type GateChoice, gatesOf } from '../../gates/index.js'
 import type { ResourceList } from '../../kinds/index.js'
 import { nodeAddressIn } from '../../network/index.js'
 import { capacityDefault, type NodeFacts } from './status.js'
@@ -18,13 +19,23 @@ export interface NodeArgs {
   readonly taints?: NodeFacts['taints']
   readonly isOfCloud?: boolean
   readonly capacity?: ResourceList
+  readonly gates?: GateChoice
 }
+
+/** The gates that a node declares while they are on, in the order that the API asks for. */
+const declared = [
+  'ExtendWebSocketsToKubelet',
+  'InPlacePodLevelResourcesVerticalScaling',
+  'InPlacePodVerticalScalingInitContainers',
+  'RestartAllContainersOnContainerExits'
+] as const
 
 const rangeOf = (prefix: string): string => (familyOf(prefix) === 'IPv4' ? `${prefix}.0/24` : `${prefix}/64`)
 
 /** `version`: of Kubernetes, as `1.34`. `port`: of its HTTPS server; absent: it has none. */
 export function nodeFacts(args: NodeArgs, kubelet: { readonly version: string; readonly port?: number }): NodeFacts {
   const { node, podPrefix, twinPrefix, runtime = 'stand-in' } = args
+  const gates = gatesOf(args.gates)
   const hostIp = nodeAddressIn(podPrefix)
   return {
     name: node,
@@ -41,6 +52,8 @@ export function nodeFacts(args: NodeArgs, kubelet: { readonly version: string; r
     runtime: runtime === 'runc' ? `runc://${args.runc?.version ?? 'unknown'}` : `kabuki-${runtime}://${kubelet.version}`,
     ...(runtime === 'runc' && { hasRunc: true }),
     machine: args.runc,
+    ...(gates.has('NodeDeclaredFeatures') && { declaredFeatures: declared.filter(name => gates.has(name)) }),
+    ...(gates.has('KubeletInUserNamespace') && { isInUserNamespace: runtime === 'runc' }),
     ids: { machine: node, system: node, boot: node }
   }
 }

@@ -24,6 +24,8 @@ export interface NodeFacts {
   /** The one that real containers run on. Absent: it is made up. */
   readonly machine?: { readonly architecture: string; readonly kernelVersion: string } | undefined
   readonly isOfCloud?: boolean // A cloud says where it is: --cloud-provider=external.
+  readonly declaredFeatures?: readonly string[]
+  readonly isInUserNamespace?: boolean
   readonly ids: { readonly machine: string; readonly system: string; readonly boot: string }
 }
 
@@ -89,6 +91,7 @@ export function nodeStatus(
     allocatable: { ...capacity },
     capacity,
     conditions: nodeConditions(old?.conditions ?? [], nowMs, ailments),
+    ...(facts.declaredFeatures && { declaredFeatures: [...facts.declaredFeatures] }),
     features: { supplementalGroupsPolicy: true },
     runtimeHandlers: shownHandlers(annotations, facts.hasRunc === true),
     daemonEndpoints: { kubeletEndpoint: { Port: facts.port ?? 0 } },
@@ -102,6 +105,7 @@ export function nodeStatus(
       machineID: facts.ids.machine,
       operatingSystem: 'linux',
       osImage: 'kabuki',
+      ...(facts.isInUserNamespace !== undefined && { runningInUserNamespace: facts.isInUserNamespace }),
       systemUUID: facts.ids.system
     }
   }
@@ -212,6 +216,7 @@ export function nodeStatusChanged(old: NodeStatus | undefined, next: NodeStatus)
       info,
       volumesInUse,
       handlers,
+      status?.declaredFeatures,
       next.images && (status?.images ?? []).map(({ names }) => names)
     ])
   }

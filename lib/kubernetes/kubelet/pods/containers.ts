@@ -5,7 +5,17 @@
 
 import type { Delay, Flow } from '../../../runtime/actor/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
-import { type ContainerView, copyOfView, isFollowed, newContainerView, type PodEnding, type PodView } from '../container-view.js'
+import {
+  type ContainerView,
+  causeOfRestart,
+  copyOfView,
+  isEphemeral,
+  isFollowed,
+  newContainerView,
+  type PodEnding,
+  type PodView,
+  removedForRestart
+} from '../container-view.js'
 import { addRecords, type ContainerRecord, renewed } from '../containers/record.js'
 import { exitOf, inNewSandbox, recovered } from '../containers/recovery.js'
 import { crashBackOffText, startContainer } from '../containers/start.js'
@@ -220,7 +230,7 @@ export class PodContainers {
     this.#probes.end(name)
     const stopped = this.#stops.end(name)
     const why = this.#owner.ending === undefined ? stopped : 'pod'
-    if (why !== undefined && why !== 'pod') this.#owner.holdStatus()
+    if (why !== undefined && why !== 'pod' && why !== 'all') this.#owner.holdStatus()
     this.set(name, { run, busy: undefined, started: false, ready: false, unhealthy: undefined })
     // It starts anew whatever the restart policy says, and at once.
     if (why === 'image' || why === 'resize') this.set(name, { run: undefined, last: run, restartCount: view.restartCount + 1 })
@@ -230,6 +240,7 @@ export class PodContainers {
   }
 
   #backOff(record: ContainerRecord, failedAtMs: number): void {
+    if (causeOfRestart(this.#pod, this.views) !== undefined) return
     const { name } = record.container
     const dueMs = retryAtMs(record.crashBackOff, failedAtMs, this.#host.crashPace)
     if (dueMs <= this.#nowMs) return this.set(name, { retryAtMs: dueMs, waiting: undefined })
@@ -246,6 +257,16 @@ export class PodContainers {
   /** The sandbox is gone, and with it what init containers did: they run again, as upstream's do. */
   startOver(): void {
     for (const [name, view] of inNewSandbox(this.#pod, this.views)) this.set(name, view)
+  }
+
+  /** All have ended for a restart: they run again as in a new pod. The runtime keeps them until then, and with them the pod's volumes. */
+  reset(): void {
+    for (const [name, { run, restartCount }] of [...this.views]) {
+      if (run === undefined || isEphemeral(this.#pod, name)) continue
+      const last = { ...run, exitCode: 137, ...removedForRestart }
+      this.set(name, { ...newContainerView, last, restartCount: restartCount + 1, waiting: removedForRestart })
+    }
+    this.#owner.sync()
   }
 
   /** Compares with what the runtime says was there at `asOfMs`: exits nobody told of are taken note of. */

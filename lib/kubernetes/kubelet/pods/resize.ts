@@ -4,12 +4,13 @@
 // they had, and a condition says why.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Container, Pod, ResourceRequirements } from '../../kinds/index.js'
+import type { Container, Pod, PodSpec, ResourceRequirements } from '../../kinds/index.js'
 import { sameQuantities, sameQuantity } from '../../object/index.js'
 import { containersOf, type PodView } from '../container-view.js'
 import { resourcesOf } from '../containers/resources.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
 
+type Amounts = ResourceRequirements | undefined
 type Allocation = readonly { readonly name: string; readonly resources?: ResourceRequirements | undefined }[] // Of each container.
 
 const resourcesIn = (allocation: Allocation, container: string): ResourceRequirements | undefined =>
@@ -29,17 +30,24 @@ function allocationOf({ spec, status }: Pod): Allocation {
     : containers.map(({ name, resources }) => ({ name, resources: resourcesIn(known, name) ?? resources }))
 }
 
-/** Containers that ask for something else than they have. */
-const toResize = (pod: Pod, allocation: Allocation): readonly Container[] =>
-  containersOf(pod).filter(({ name, resources }) => {
-    const given = resourcesIn(allocation, name)
-    return (
-      resources !== given && !(sameQuantities(resources?.requests, given?.requests) && sameQuantities(resources?.limits, given?.limits))
-    )
-  })
+/** The same of the pod's own resources. With an overhead the status has other amounts, and the spec counts. */
+function wholeOf({ spec: { resources, overhead }, status }: Pod): Amounts {
+  const known = status?.resources
+  if (resources === undefined || known === undefined || overhead !== undefined) return resources
+  const stated = (kind: 'requests' | 'limits') =>
+    Object.fromEntries(Object.entries(known[kind] ?? {}).filter(([name]) => resources[kind]?.[name] !== undefined))
+  return { requests: stated('requests'), limits: stated('limits') }
+}
+
+const isSame = (a: Amounts, b: Amounts): boolean =>
+  a === b || (sameQuantities(a?.requests, b?.requests) && sameQuantities(a?.limits, b?.limits))
+
+/** A limit of the pod counts for a container that has none. */
+const within = (whole: Amounts, own: Amounts): Amounts =>
+  whole?.limits === undefined ? own : { ...own, limits: { ...whole.limits, ...own?.limits } }
 
 /** Whether the container has to start anew for that. */
-function isRestartedFor({ resources, resizePolicy = [] }: Container, before: ResourceRequirements | undefined): boolean {
+function isRestartedFor({ resizePolicy = [] }: Container, resources: Amounts, before: Amounts): boolean {
   return resizePolicy.some(({ resourceName, restartPolicy }) => {
     const isOther = (['requests', 'limits'] as const).some(
       kind => !sameQuantity(resources?.[kind]?.[resourceName], before?.[kind]?.[resourceName])
@@ -48,19 +56,19 @@ function isRestartedFor({ resources, resizePolicy = [] }: Container, before: Res
   })
 }
 
-function completedText(pod: Pod): string {
-  const of = (containers: readonly Container[] = []) => containers.map(({ name, resources = {} }) => ({ name, resources }))
-  const { initContainers, containers } = pod.spec
-  return `Pod resize completed: ${JSON.stringify({ ...(initContainers !== undefined && { initContainers: of(initContainers) }), containers: of(containers) })}`
+function summaryOf({ spec: { initContainers, containers } }: Pod, more?: object): string {
+  const of = (list?: readonly Container[]) => list?.map(({ name, resources = {} }) => ({ name, resources }))
+  return JSON.stringify({ initContainers: of(initContainers), containers: of(containers), ...more })
 }
 
-type Host = Pick<PodHost, 'ctx' | 'resize' | 'recorder' | 'runtime'>
+type Host = Pick<PodHost, 'ctx' | 'gates' | 'resize' | 'recorder' | 'runtime'>
 
 /** Of one pod. */
 export class PodAllocation {
   /** Why it has not what it asks for. */
   refusal: ResizeRefusal | undefined
   #given: Allocation
+  #whole: Amounts // Of the pod itself.
   /** What runs have that still have to end for it, or whose runtime has not changed it yet; by container. */
   #kept: Map<string, { readonly run: string; readonly resources: ResourceRequirements | undefined }> | undefined
   readonly #host: Host
@@ -71,10 +79,18 @@ export class PodAllocation {
     this.#changed = changed
     this.#host = host
     this.#given = allocationOf(pod)
+    this.#whole = wholeOf(pod)
   }
 
   given(container: string): ResourceRequirements | undefined {
     return resourcesIn(this.#given, container)
+  }
+
+  /** Returns the spec with the resources that were given. */
+  givenSpec(spec: PodSpec): PodSpec {
+    if (this.refusal === undefined) return spec
+    const of = (list: readonly Container[] = []) => list.map(one => ({ ...one, resources: this.given(one.name) ?? {} }))
+    return { ...spec, resources: this.#whole ?? {}, containers: of(spec.containers), initContainers: of(spec.initContainers) }
   }
 
   /** What that run of a container has, if that is not what its container is given. */
@@ -86,20 +102,22 @@ export class PodAllocation {
   /** Gives what the spec asks for, if the node has it. Answers those that run and have to start anew for that. */
   settle(pod: Pod, { containers, ending }: Pick<PodView, 'containers' | 'ending'>): readonly Container[] {
     if (ending !== undefined) return []
-    const changed = toResize(pod, this.#given)
+    const [old, oldWhole, whole] = [this.#given, this.#whole, pod.spec.resources]
+    const isSettled = isSame(whole, oldWhole) && containersOf(pod).every(({ name, resources }) => isSame(resources, resourcesIn(old, name)))
     const before = this.refusal
-    this.refusal = changed.length === 0 ? undefined : this.#host.resize(pod)
+    this.refusal = isSettled ? undefined : this.#host.resize(pod)
     if (this.refusal !== undefined) {
       const { reason, message } = this.refusal
-      if (before?.message !== message)
-        this.#host.recorder.event(subjectOf({ pod }), 'Warning', `Resize${reason}`, `Pod resize ${reason}: ${message}`)
+      if (before?.message !== message) this.#tell(pod, `Resize${reason}`, reason, message)
       return []
     }
-    if (changed.length === 0) return []
-    const old = this.#given
+    if (isSettled) return []
     this.#given = containersOf(pod)
-    const running = changed.filter(({ name }) => containers.get(name)?.run?.phase === 'running')
-    const restarted = running.filter(container => isRestartedFor(container, resourcesIn(old, container.name)))
+    this.#whole = whole
+    if (this.#host.gates.has('ResizeEventsWithGeneration')) this.#tell(pod, 'ResizeStarted', 'started')
+    const change = ({ name, resources }: Container) => [within(whole, resources), within(oldWhole, resourcesIn(old, name))] as const
+    const running = containersOf(pod).filter(one => containers.get(one.name)?.run?.phase === 'running' && !isSame(...change(one)))
+    const restarted = running.filter(container => isRestartedFor(container, ...change(container)))
     this.#kept ??= new Map()
     for (const { name } of running) {
       const run = containers.get(name)?.run?.id ?? ''
@@ -112,15 +130,22 @@ export class PodAllocation {
 
   /** A run that cannot be resized keeps what it had, until the next resize or its end. */
   *#apply(pod: Pod, containers: readonly Container[]): Flow<void> {
-    const { runtime, recorder } = this.#host
+    const { runtime } = this.#host
     for (const container of containers) {
       const { name } = container
       const id = this.#kept?.get(name)?.run ?? ''
       const resized = yield* runtime.resize({ id, uid: pod.metadata.uid ?? '', name, resources: resourcesOf(pod, container) })
-      if (!resized.ok) return recorder.event(subjectOf({ pod }), 'Warning', 'ResizeError', `Pod resize error: ${resized.error.detail}`)
+      if (!resized.ok) return this.#tell(pod, 'ResizeError', 'error', resized.error.detail)
       this.#kept?.delete(name)
       this.#changed()
     }
-    recorder.event(subjectOf({ pod }), 'Normal', 'ResizeCompleted', completedText(pod))
+    this.#tell(pod, 'ResizeCompleted', 'completed')
+  }
+
+  #tell(pod: Pod, reason: string, what: string, error?: string): void {
+    const { gates, recorder } = this.#host
+    const { generation } = pod.metadata
+    const detail = gates.has('ResizeEventsWithGeneration') ? summaryOf(pod, { generation, error }) : (error ?? summaryOf(pod))
+    recorder.event(subjectOf({ pod }), error === undefined ? 'Normal' : 'Warning', reason, `Pod resize ${what}: ${detail}`)
   }
 }

@@ -207,6 +207,7 @@ export class PodWorker {
     const nowMs = this.#nowMs
     const plan = planPod(this.#pod, this.#view, nowMs)
     if (plan.overdue) return this.#deadlineExceeded()
+    if (plan.reset && this.#starting === undefined) return this.containers.reset()
     if (plan.start.length > 0 && this.#starting === undefined) this.#start(plan.start)
     for (const stop of plan.stop) this.containers.stop(stop)
     const wakeAtMs = Math.min(plan.wakeAtMs, this.containers.run(this.#view, nowMs))
@@ -234,7 +235,7 @@ export class PodWorker {
   #status(): PodStatus | undefined {
     if (this.#terminal) return undefined
     const { hostIp, twinPrefix } = this.#host.facts
-    const facts = { hostIp, twinPrefix, nowMs: this.#nowMs, over: this.#over }
+    const facts = { hostIp, twinPrefix, nowMs: this.#nowMs, over: this.#over, gates: this.#host.gates }
     return podStatus(this.#writer.pod, this.#view, facts)
   }
 

@@ -34,7 +34,7 @@ export class PodWorkers {
     this.#ctx = ctx
     this.#queue = new WorkQueue(ctx)
     this.#arm = arm
-    this.#admission = new PodAdmission(ctx, host.client, host.facts, pressure)
+    this.#admission = new PodAdmission(ctx, host.client, host.facts, pressure, host.gates)
     this.#host = {
       ...host,
       runtime: host.runtimes.usual,

@@ -17,6 +17,7 @@ export function statusPatch(old: PodStatus, next: PodStatus): Record<string, unk
     if (name === 'conditions' || after[name] === undefined || deepEqual(before[name], after[name])) continue
     // These lists merge by key: replaced whole, an address of before does not stay.
     if (mergedByIp.has(name) && before[name] !== undefined) patch[name] = [{ $patch: 'replace' }, ...(after[name] as unknown[])]
+    else if (name === 'resources' || name === 'allocatedResources') patch[name] = withNulls(after[name] as object, before[name] ?? {})
     else patch[name] = after[name]
   }
   const conditions = changedConditions(old.conditions ?? [], next.conditions ?? [])
@@ -39,8 +40,11 @@ function changedConditions(old: readonly Condition[], next: readonly Condition[]
   return changed
 }
 
-function withNulls(condition: Condition, before: Condition): object {
-  const item: Record<string, unknown> = { ...condition }
-  for (const name in before) item[name] ??= null
+function withNulls(now: object, before: object): object {
+  const item: Record<string, unknown> = { ...now }
+  for (const [name, was] of Object.entries(before)) {
+    const is = item[name] ?? null
+    item[name] = is !== null && typeof is === 'object' ? withNulls(is, was ?? {}) : is
+  }
   return item
 }

@@ -4,11 +4,13 @@
 // (readiness gates, the scheduler's condition, nominatedNodeName) is kept.
 
 import { utf8Text } from '../../../runtime/std/index.js'
-import type { Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../../kinds/index.js'
+import type { Gates } from '../../gates/index.js'
+import { type Container, type ContainerState, type ContainerStatus, mayRestartAll, type Pod, type PodStatus } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'
 import { type Condition, findCondition, formatTime } from '../../object/index.js'
-import { type ContainerRun, isSidecar, type PodEnding, type PodView, viewOf } from '../container-view.js'
+import { type ContainerRun, causeOfRestart, isSidecar, type PodEnding, type PodView, viewOf } from '../container-view.js'
 import { isInitialized } from '../plan.js'
+import { setPodResources } from './pod-resources.js'
 
 export interface StatusFacts {
   readonly hostIp: string
@@ -16,6 +18,7 @@ export interface StatusFacts {
   readonly nowMs: number
   /** Nothing of it will run again: what stopped decides between Succeeded and Failed. */
   readonly over: boolean
+  readonly gates?: Gates
 }
 
 export function podStatus(pod: Pod, view: PodView, facts: StatusFacts): PodStatus {
@@ -48,7 +51,11 @@ export function podStatus(pod: Pod, view: PodView, facts: StatusFacts): PodStatu
   status.containerStatuses = main
   if (ephemeralContainers.length > 0)
     status.ephemeralContainerStatuses = ephemeralContainers.map(one => ({ ...containerStatus(one, view, shared), ready: false }))
-  status.conditions = podConditions(pod, view, { phase, init, main, nowMs: facts.nowMs })
+  status.conditions = podConditions(pod, view, { phase, init, main, nowMs: facts.nowMs, gates: facts.gates })
+  if (facts.gates?.has('InPlacePodLevelResourcesVerticalScaling')) {
+    setPodResources(status, view.allocation?.givenSpec(pod.spec) ?? pod.spec)
+    if (old.resources !== undefined && isBeingResized(view)) status.resources = old.resources
+  }
   return status
 }
 
@@ -160,6 +167,7 @@ function initPhase(pod: Pod, statuses: readonly ContainerStatus[]): 'done' | 'pe
 // Conditions ---------------------------------------------------------------------------------------------
 
 interface ConditionFacts {
+  readonly gates: Gates | undefined
   readonly phase: string
   readonly init: readonly ContainerStatus[]
   readonly main: readonly ContainerStatus[]
@@ -176,12 +184,13 @@ function podConditions(pod: Pod, view: PodView, facts: ConditionFacts): Conditio
   const { nowMs } = facts
   const containersReady = judgeReady(pod, facts)
   const ours = [
-    judged(pod, 'PodReadyToStartContainers', isSandboxed(pod, view) ? yes : no, nowMs),
+    judged(pod, 'PodReadyToStartContainers', judgeSandbox(pod, view, facts), nowMs),
     judged(pod, 'Initialized', judgeInitialized(pod, view, facts), nowMs),
     judged(pod, 'Ready', judgeGates(pod, containersReady), nowMs),
     judged(pod, 'ContainersReady', containersReady, nowMs),
     judged(pod, 'PodScheduled', yes, nowMs)
   ]
+  if (mayRestartAll(pod.spec)) ours.push(judged(pod, 'AllContainersRestarting', judgeRestart(pod, view, facts), nowMs))
   const message = view.ending?.disruption
   const refusal = view.allocation?.refusal
   if (message !== undefined) ours.push(judged(pod, 'DisruptionTarget', { status: 'True', reason: 'TerminationByKubelet', message }, nowMs))
@@ -212,9 +221,23 @@ const isSandboxed = (pod: Pod, view: PodView): boolean => {
   return view.ending === undefined || [...view.containers.values()].some(({ run, busy }) => busy !== undefined || run?.phase === 'running')
 }
 
-function judgeInitialized(pod: Pod, view: PodView, { phase, init }: ConditionFacts): Judgement {
+function judgeSandbox(pod: Pod, view: PodView, { gates }: ConditionFacts): Judgement {
+  if (isSandboxed(pod, view)) return yes
+  const message = view.podIp === undefined ? 'no pod sandbox exists' : 'pod sandbox is not ready'
+  return gates?.has('SandboxConditionReason') ? { status: 'False', reason: 'PodSandboxNotReady', message } : no
+}
+
+function judgeRestart(pod: Pod, view: PodView, facts: ConditionFacts): Judgement {
+  if (facts.phase === 'Succeeded' || facts.phase === 'Failed') return judgeReady(pod, facts)
+  if (view.ending !== undefined || causeOfRestart(pod, view.containers) === undefined) return no
+  return { status: 'True', reason: 'RestartAllContainersStarted', message: 'container exited with restart policy rule' }
+}
+
+function judgeInitialized(pod: Pod, view: PodView, { phase, init, gates }: ConditionFacts): Judgement {
   if ((pod.spec.initContainers ?? []).length === 0 || isInitialized(pod, view)) return yes
   if (phase === 'Succeeded') return { status: 'True', reason: 'PodCompleted' }
+  if (gates?.has('RestartAllContainersOnContainerExits') && findCondition(pod.status?.conditions, 'Initialized')?.status === 'True')
+    return yes
   const incomplete = init
     .filter((status, index) => {
       const container = pod.spec.initContainers?.[index] as Container

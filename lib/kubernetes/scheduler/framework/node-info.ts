@@ -15,6 +15,7 @@ export interface NodeFacts {
   readonly unschedulable: boolean
   readonly allocatable: Resources
   readonly images: ReadonlyMap<string, number> // Bytes by name.
+  readonly features?: readonly string[] | undefined // As its kubelet declares them.
 }
 
 export class NodeInfo {
@@ -85,14 +86,16 @@ export function factsOf({ metadata, spec, status }: Node, before?: NodeFacts): N
     taints: spec?.taints ?? [],
     unschedulable: spec?.unschedulable === true,
     allocatable: resourcesOf(status?.allocatable ?? status?.capacity),
-    images
+    images,
+    features: status?.declaredFeatures
   }
   if (before === undefined) return facts
   const labels = deepEqual(facts.labels, before.labels) ? before.labels : facts.labels
   const taints = deepEqual(facts.taints, before.taints) ? before.taints : facts.taints
   const allocatable = sameResources(facts.allocatable, before.allocatable) ? before.allocatable : facts.allocatable
   const same = labels === before.labels && taints === before.taints && allocatable === before.allocatable
-  if (same && facts.unschedulable === before.unschedulable && sameMap(images, before.images)) return before
+  if (same && facts.unschedulable === before.unschedulable && sameMap(images, before.images) && deepEqual(facts.features, before.features))
+    return before
   return { ...facts, labels, taints, allocatable }
 }
 

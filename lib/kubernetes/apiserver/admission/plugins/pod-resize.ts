@@ -1,0 +1,72 @@
+// NodeDeclaredFeatureValidator and PodResizeValidator: a resize that the pod's node can never carry out is refused at once
+// (plugin/pkg/admission/nodedeclaredfeatures and podresize).
+
+import type { Flow } from '../../../../runtime/actor/index.js'
+import { type Node, nodeKind, type Pod, type ResourceRequirements } from '../../../kinds/index.js'
+import { field, milliValue, quantity, StatusError, sameQuantities, unitValue } from '../../../object/index.js'
+import { podTotals } from '../../../usage/index.js'
+import { findEntry } from '../../storage/lookup.js'
+import type { CacheReader } from '../../storage/storage.js'
+import type { Admission, Plugin } from '../plugin.js'
+import { refusal } from '../refusal.js'
+
+// No other update of a pod can need a feature.
+const handles: Plugin['handles'] = [{ operations: ['UPDATE'], group: '', resources: ['pods/resize'] }]
+
+export const nodeDeclaredFeatureValidator: Plugin = {
+  name: 'NodeDeclaredFeatureValidator',
+  gate: 'NodeDeclaredFeatures',
+  handles,
+  *validate(reader, admission) {
+    const needed = featuresFor(admission.object as Pod, admission.old as Pod)
+    const node = needed.length === 0 ? undefined : yield* nodeOf(reader, admission)
+    if (node === undefined) return
+    const missing = needed.filter(name => !node.status?.declaredFeatures?.includes(name)).join(', ')
+    if (missing !== '')
+      throw refusal(admission, `pod update requires features ${missing} which are not available on node "${node.metadata.name}"`)
+  }
+}
+
+export const podResizeValidator: Plugin = {
+  name: 'PodResizeValidator',
+  gate: 'PodResizeValidator',
+  handles,
+  *validate(reader, admission) {
+    const node = yield* nodeOf(reader, admission)
+    if (node === undefined) return
+    const refused = (reason: string, why: string): StatusError => {
+      const { status } = refusal(admission, why)
+      return new StatusError({ ...status, details: { ...status.details, causes: [{ reason }] } })
+    }
+    const { name, labels } = node.metadata
+    const os = labels?.['kubernetes.io/os'] ?? 'linux'
+    if (os !== 'linux') throw refused('UnsupportedPlatform', `pod resize is only supported on linux nodes, node "${name}" is "${os}"`)
+    const requests = podTotals((admission.object as Pod).spec, 'requests')
+    const shortages = Object.entries({ cpu: milliValue, memory: unitValue }).flatMap(([resource, count]) => {
+      const [asked, had] = [requests.get(resource), quantity(node.status?.allocatable?.[resource] ?? '0')]
+      return asked !== undefined && asked.nano > had.nano ? `${resource}, requested: ${count(asked)}, allocatable: ${count(had)}` : []
+    })
+    if (shortages.length > 0) throw refused('NodeCapacity', `node didn't have enough allocatable resources: ${shortages.join('; ')}`)
+  }
+}
+
+/** Undefined: the pod has no node, or its spec stays as it is. */
+function* nodeOf(reader: CacheReader, admission: Admission): Flow<Node | undefined> {
+  const { metadata, spec } = admission.object as Pod
+  if (!spec.nodeName || metadata.generation === admission.old?.metadata.generation) return undefined
+  const entry = yield* findEntry(reader, nodeKind, spec.nodeName)
+  if (entry === undefined) throw refusal(admission, `node ${field.quote(spec.nodeName)} not found`)
+  return entry.object() as Node
+}
+
+function featuresFor({ spec }: Pod, { spec: old }: Pod): string[] {
+  const differ = (a?: ResourceRequirements, b?: ResourceRequirements): boolean =>
+    !sameQuantities(a?.requests, b?.requests) || !sameQuantities(a?.limits, b?.limits)
+  const isOfInit = old.initContainers?.some(
+    (one, at) => one.restartPolicy !== 'Always' && differ(one.resources, spec.initContainers?.[at]?.resources)
+  )
+  return [
+    ...(differ(spec.resources, old.resources) ? ['InPlacePodLevelResourcesVerticalScaling'] : []),
+    ...(isOfInit ? ['InPlacePodVerticalScalingInitContainers'] : [])
+  ]
+}

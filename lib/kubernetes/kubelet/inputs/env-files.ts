@@ -1,0 +1,45 @@
+// EnvFiles: variables that a container gets from files in the pod's emptyDirs (`fileKeyRef`), read anew at each of its starts.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { utf8Text } from '../../../runtime/std/index.js'
+import type { Container, EnvVar, Pod } from '../../kinds/index.js'
+import type { PodHost } from '../pod-host.js'
+
+const fileBytesMax = 1 << 20
+
+/** Returns the values, or what is wrong. `isLenient`: what cannot be had is left out. */
+export function* fetchFileValues(
+  { runtime }: PodHost,
+  { metadata: { uid } }: Pod,
+  { env = [] }: Container,
+  isLenient: boolean
+): Flow<ReadonlyMap<EnvVar, string> | string> {
+  const values = new Map<EnvVar, string>()
+  for (const variable of env) {
+    if (variable.valueFrom?.fileKeyRef === undefined) continue
+    const { volumeName, path, key, optional } = variable.valueFrom.fileKeyRef
+    const bytes = yield* runtime.readVolumeFile({ volume: `${uid}/${volumeName}`, path, bytesMax: fileBytesMax })
+    const value = bytes === null ? undefined : envFileValue(utf8Text(bytes), key)
+    if (value) values.set(variable, value)
+    if (value || isLenient) continue
+    if (value === undefined) return "couldn't parse env file"
+    const file = `/var/lib/kubelet/pods/${uid}/volumes/kubernetes.io~empty-dir/${volumeName}/${path.replace(/^\/+/, '')}`
+    if (!optional) return `environment variable key ${JSON.stringify(key)} not found in file ${JSON.stringify(file)}`
+  }
+  return values
+}
+
+/**
+ * The first value of a key in lines of `KEY='value'`; empty if it has none. Undefined: the file is malformed up to there. A value may span lines,
+ * and a blank after `=` makes it empty (pkg/kubelet/util/env).
+ */
+export function envFileValue(file: string, key: string): string | undefined {
+  const text = `${file}\n`.replaceAll('\r\n', '\n')
+  const entry = /[ \t]*(?:#[^\n]*|([^ \t#=\n][^=\n]*)(?<![ \t])=(?:[ \t][^\n]*|'([^']*)'[ \t]*(?:#[^\n]*)?))?\n/y
+  while (entry.lastIndex < text.length) {
+    const found = entry.exec(text)
+    if (found === null) return undefined
+    if (found[1] === key) return found[2] ?? ''
+  }
+  return ''
+}

@@ -1,0 +1,28 @@
+// PodResources: what the status says that a whole pod has of its node. Pure.
+
+import type { PodSpec, PodStatus, ResourceList } from '../../kinds/index.js'
+import { formatQuantity } from '../../object/index.js'
+import { podTotals } from '../../usage/index.js'
+
+/**
+ * `spec`: with the amounts that were allocated. Of a pod that runs upstream reads the cgroup, which has only CPU and memory, and no limit
+ * unless the pod or each of its containers has one.
+ */
+export function setPodResources(status: PodStatus, spec: PodSpec): void {
+  const isLimited = (name: string): boolean =>
+    spec.containers.concat(spec.initContainers ?? []).every(one => (one.resources?.limits?.[name] ?? '0') !== '0')
+  status.resources = {}
+  for (const kind of ['limits', 'requests'] as const) {
+    const totals = podTotals(spec, kind)
+    if (totals.size === 0) continue
+    const all: ResourceList = {}
+    for (const [name, amount] of totals) {
+      const text = formatQuantity(amount)
+      all[name] = text
+      const isOfCgroup = (name === 'cpu' || name === 'memory') && (kind === 'requests' || isLimited(name))
+      if (isOfCgroup || status.phase !== 'Running' || spec.resources?.[kind]?.[name] !== undefined)
+        status.resources[kind] = { ...status.resources[kind], [name]: text }
+    }
+    if (kind === 'requests') status.allocatedResources = all
+  }
+}

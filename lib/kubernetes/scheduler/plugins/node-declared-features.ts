@@ -1,0 +1,15 @@
+// NodeDeclaredFeatures: a pod goes only to a node whose kubelet declares the features that it needs. Only a rule that restarts all
+// containers needs one, and no pod has such a rule before nodes declare features.
+
+import { mayRestartAll } from '../../kinds/index.js'
+import type { NodeFacts } from '../framework/node-info.js'
+import { becameFit, type Plugin, rejection } from '../framework/plugin.js'
+
+const lacking = rejection("node(s) didn't match Pod's required features", false)
+const isAble = ({ features }: NodeFacts): boolean => features?.includes('RestartAllContainersOnContainerExits') === true
+
+export const nodeDeclaredFeatures: Plugin = {
+  name: 'NodeDeclaredFeatures',
+  filter: ({ pod }) => (mayRestartAll(pod.spec) ? { filter: node => (isAble(node.facts) ? undefined : lacking) } : undefined),
+  helpedBy: event => becameFit(event, isAble)
+}
