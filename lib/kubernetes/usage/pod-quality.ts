@@ -1,7 +1,7 @@
 // A pod's quality of service: which pods give way first when a node runs short (pkg/apis/core/helper/qos).
 
 import { compareQuantities, parseQuantity, type Quantity } from '../object/index.js'
-import type { Amounts, PodShape } from './pod-shape.js'
+import type { Amounts, PodLike, PodShape } from './pod-shape.js'
 
 export type Quality = 'Guaranteed' | 'Burstable' | 'BestEffort'
 
@@ -20,6 +20,9 @@ export function podQuality(spec: PodShape): Quality {
   )
   return guaranteed ? 'Guaranteed' : 'Burstable'
 }
+
+/** Of a stored pod. What pod-level resources mean for it depends on the gates at its creation, so its status decides then. */
+export const storedQuality = ({ spec, status }: Pick<PodLike, 'spec' | 'status'>): string => (spec.resources && status?.qosClass) || podQuality(spec)
 
 function amounts(resources: Amounts | undefined): Map<string, Quantity> {
   const found = new Map<string, Quantity>()

@@ -37,7 +37,7 @@ export interface PodShape {
 
 export interface PodLike extends ApiObject {
   readonly spec: PodShape
-  readonly status?: { readonly phase?: string }
+  readonly status?: { readonly phase?: string; readonly qosClass?: string }
 }
 
 export interface ServiceLike extends ApiObject {

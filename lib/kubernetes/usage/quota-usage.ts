@@ -1,7 +1,7 @@
 // Quota usage: what an object takes of a ResourceQuota, and whether that quota is one for it (pkg/quota/v1/evaluator/core).
 
 import { type ApiObject, addQuantities, compareQuantities, fromUnits, parseQuantity, type Quantity } from '../object/index.js'
-import { podQuality } from './pod-quality.js'
+import { storedQuality } from './pod-quality.js'
 import { podLimits, podRequests } from './pod-resources.js'
 import type { Amounts, ClaimLike, DeviceClaimLike, PodLike, PodShape, QuotaLike, Requirement, ServiceLike } from './pod-shape.js'
 
@@ -134,7 +134,8 @@ function attributesClassesOf({ spec, status }: ClaimLike): readonly string[] {
   return names.length === 0 ? [''] : (names as string[])
 }
 
-function isPodWithin({ spec }: PodLike, requirement: Requirement): boolean {
+function isPodWithin(pod: PodLike, requirement: Requirement): boolean {
+  const { spec } = pod
   const isTerminating = spec.activeDeadlineSeconds !== undefined && spec.activeDeadlineSeconds >= 0
   switch (requirement.scopeName) {
     case 'Terminating':
@@ -142,9 +143,9 @@ function isPodWithin({ spec }: PodLike, requirement: Requirement): boolean {
     case 'NotTerminating':
       return !isTerminating
     case 'BestEffort':
-      return podQuality(spec) === 'BestEffort'
+      return storedQuality(pod) === 'BestEffort'
     case 'NotBestEffort':
-      return podQuality(spec) !== 'BestEffort'
+      return storedQuality(pod) !== 'BestEffort'
     case 'PriorityClass':
       return isNamed(spec.priorityClassName, requirement)
     case 'CrossNamespacePodAffinity':

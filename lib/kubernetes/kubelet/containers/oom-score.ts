@@ -4,7 +4,7 @@
 
 import type { Container, Pod } from '../../kinds/index.js'
 import { quantity, unitValue } from '../../object/index.js'
-import { podQuality, podRequests } from '../../usage/index.js'
+import { storedQuality, podRequests } from '../../usage/index.js'
 import { isSidecar } from '../container-view.js'
 
 const guaranteed = -997
@@ -14,8 +14,9 @@ const nodeCritical = 'system-node-critical'
 
 const memoryOf = ({ resources }: Pick<Container, 'resources'>): number => unitValue(quantity(resources?.requests?.memory ?? '0'))
 
-export function oomScore({ spec }: Pick<Pod, 'spec'>, container: Container, nodeBytes: number): number {
-  const quality = podQuality(spec)
+export function oomScore(pod: Pick<Pod, 'spec' | 'status'>, container: Container, nodeBytes: number): number {
+  const { spec } = pod
+  const quality = storedQuality(pod)
   if (spec.priorityClassName === nodeCritical || quality === 'Guaranteed') return guaranteed
   if (quality === 'BestEffort') return bestEffort
   const spare = sparePerContainer(spec)

@@ -4,7 +4,7 @@
 
 import type { Pod } from '../../kinds/index.js'
 import { toleratesTaint } from '../../scheduler/index.js'
-import { podQuality } from '../../usage/index.js'
+import { storedQuality } from '../../usage/index.js'
 import type { Rejection } from '../admission/predicates.js'
 import { isCritical } from '../admission/preemption.js'
 import { isMirror } from '../static-pods/mirror-pod.js'
@@ -40,7 +40,7 @@ export class NodePressure {
     if (this.isLeaving) return { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' }
     const pressures = this.pressures(nowMs)
     if (pressures.length === 0 || isUntouchable(pod)) return undefined
-    const isAllowed = pressures.join() === 'MemoryPressure' && (podQuality(pod.spec) !== 'BestEffort' || toleratesMemoryPressure(pod))
+    const isAllowed = pressures.join() === 'MemoryPressure' && (storedQuality(pod) !== 'BestEffort' || toleratesMemoryPressure(pod))
     return isAllowed ? undefined : { reason: 'Evicted', message: `The node had condition: [${pressures.join(' ')}]. ` }
   }
 }
