@@ -7,6 +7,7 @@ import type {
   ImagePull,
   ImageStatus,
   Pull,
+  PulledImage,
   PullOptions,
   Resize,
   RuntimeCapabilities,
@@ -20,6 +21,7 @@ import { credentialsIn, formatImage, invalidName, parseImage } from '../registry
 import { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-runtime.js'
 import { type CpuSample, nextSample } from './cpu-rate.js'
 import { containerAddress, type LimitedContainer, type RuntimeProtocol } from './protocol.js'
+import { PullRecords } from './pull-records.js'
 
 export interface RuncRuntimeOptions extends ActorRuntimeOptions {
   readonly actor: Ref<RuntimeProtocol>
@@ -39,6 +41,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   readonly capabilities = runcCapabilities
   readonly #ctx: ActorRuntimeContext
   readonly #options: RuncRuntimeOptions
+  readonly #pulls = new PullRecords()
   readonly #actor: Ref<RuntimeProtocol>
   readonly #samples = new Map<string, CpuSample>() // By container id.
   #sandboxes: readonly SandboxReport[] = []
@@ -111,6 +114,10 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
     return { ok: false, reason: 'ImageInspectError', message: `Failed to inspect image ${JSON.stringify(name)}: ${found.error.detail}` }
   }
 
+  mayUse({ image, imageId }: PulledImage, secrets: readonly string[]): boolean {
+    return this.#pulls.allows(imageId, credentialsIn(secrets, image))
+  }
+
   /** As upstream, it tries each Secret's credentials that match the image, and then the node's own. */
   *pullImage(name: string, { secrets, watch }: PullOptions): Flow<Pull | undefined> {
     const reference = parseImage(name)
@@ -121,6 +128,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
       const result = yield* this.#pull(pull, watch)
       if (result === undefined) return undefined
       if (typeof result !== 'string') {
+        this.#pulls.add(result.imageId, 'auth' in pull ? pull.auth : undefined)
         this.#ctx.run(this.#readStatus())
         return pulled(result)
       }

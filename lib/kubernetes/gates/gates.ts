@@ -100,6 +100,7 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   InPlacePodVerticalScalingInitContainers: { switches: 'off' },
   InPlacePodVerticalScalingSchedulerPreemption: { fields: ['core.v1.NodeSpec.podPreemptionPolicy'] },
   JobManagedBy: { switches: 'always', fields: ['batch.v1.JobSpec.managedBy'] },
+  KubeletEnsureSecretPulledImages: { switches: 'off' },
   KubeletInUserNamespace: { fields: ['core.v1.NodeSystemInfo.runningInUserNamespace'] },
   MaxUnavailableStatefulSet: { switches: 'always', fields: ['apps.v1.RollingUpdateStatefulSetStrategy.maxUnavailable'] },
   MutableCSINodeAllocatableCount: {

@@ -30,6 +30,9 @@ PodSpec:
   - { runtimeClassName: a, overhead: { memory: 1Ki } }
   - resources: { limits: { memory: 1Ki } }
   - ephemeralContainers: [{ name: debug }]
+  - { containers: [{ env: [{ valueFrom: { fieldRef: null, fileKeyRef: {} } }] }], volumes: [{}] }
+  - { initContainers: [{ name: init, env: [{ valueFrom: { fieldRef: null, fileKeyRef: {} } }] }], volumes: [{}] }
+  - { ephemeralContainers: [{ name: debug, env: [{ valueFrom: { fieldRef: null, fileKeyRef: {} } }] }], volumes: [{}] }
   - { containers: [{ volumeMounts: [{}] }], volumes: [{}] }
   - { initContainers: [{ name: init, volumeMounts: [{}] }], volumes: [{}] }
   - { ephemeralContainers: [{ name: debug, volumeMounts: [{}] }], volumes: [{}] }
@@ -235,6 +238,7 @@ events.v1.EventSeries: [{ count: 2 }]
 ServiceAccount: [{}, { secrets: [{ name: a }] }]
 LimitRangeItem: [{ type: Container }]
 NamespaceSpec: [{ finalizers: [example.com/a] }]
+NodeStatus: [{}, { declaredFeatures: [A] }]
 NodeSpec: [{}, { podCIDR: 192.0.2.0/24, podCIDRs: [192.0.2.0/24] }]
 NodeConfigSource: [{ configMap: {} }]
 NodeConfigStatus:

@@ -13,7 +13,7 @@ import type { HostDirectory } from '../../../lib/containers/filesystem/host-node
 import { sharedTreeOf } from '../../../lib/containers/filesystem/lent-tree.js'
 import { writeAtomically } from '../../../lib/containers/runc/volumes/atomic-writer.js'
 import { withMappedOwners } from '../../../lib/containers/runc/volumes/owners.js'
-import { provideHostPath, subPathOf } from '../../../lib/containers/runc/volumes/places.js'
+import { provideHostPath, readPlainFile, subPathOf } from '../../../lib/containers/runc/volumes/places.js'
 import { runInUserNamespace } from '../../../lib/io/namespace/node/index.js'
 import { whyNoContainers } from '../../e2e/containers/system.js'
 
@@ -31,6 +31,17 @@ function folders(t: Test) {
   const seen = () => fs.readdirSync(outside).map(name => `${name} ${fs.statSync(`${outside}/${name}`).mode.toString(8)}`)
   return { volume, outside, isUntouched: () => t.strictSame(seen(), ['secret 100600']) }
 }
+
+t.test('a file of variables is read only within its volume', { skip }, async t => {
+  const { volume, outside } = folders(t)
+  fs.writeFileSync(`${volume}/a/env`, 'abc')
+  for (const [name, target] of Object.entries({ own: '/a/env', up: '../outside', far: outside }))
+    fs.symlinkSync(target, `${volume}/${name}`)
+  t.equal((await readPlainFile(volume, 'own', 3))?.length, 3)
+  t.equal(await readPlainFile(volume, 'own', 2), null)
+  t.equal(await readPlainFile(volume, 'a', 1 << 20), null)
+  for (const at of ['up/secret', 'far/secret']) await t.rejects(readPlainFile(volume, at, 1 << 20), /no such file/)
+})
 
 t.test('where a subPath leads', { skip }, async t => {
   const { volume, outside, isUntouched } = folders(t)

@@ -141,6 +141,9 @@ t.test('what a node has at a path', async t => {
   await shell.whole('echo 12345 > /n/kept; ln -s /tmp/b /n/link', { mounts: [{ path: '/n', volume: 'node', subPath: 'tmp' }] })
   t.ok((await shell.port.ask('provide', { volume: { ...volume, ifAbsent: true }, path: '/tmp/link', type: 'Directory' })).ok, 'a link')
   t.strictSame(await shell.port.must('measure', { names: ['node', 'none'] }), { node: 7, none: 0 })
+  const read = async (path: string, bytesMax: number) =>
+    (await shell.port.must('readVolumeFile', { volume: 'node', path, bytesMax }))?.length
+  t.strictSame([await read('tmp/kept', 6), await read('tmp/kept', 5), await read('tmp', 9999)], [6, undefined, undefined])
 })
 
 t.test('subPaths that links lead out of a volume', async t => {

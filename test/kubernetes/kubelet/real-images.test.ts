@@ -73,6 +73,34 @@ t.test('the credentials of both types of Secret are tried, if they are for that 
   t.match(cluster.events('web').join('\n'), /^FailedToRetrieveImagePullSecret: .*\(missing\)/m)
 })
 
+t.test('since 1.35 a private image on the node is only for pods with its credentials', async t => {
+  const { cluster, calls } = node({ gates: { kubernetesVersion: '1.37' } })
+  const data = { '.dockercfg': btoa(JSON.stringify({ 'hub.example.com': { username: 'me', password: 'right' } })) }
+  const secret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'key', namespace: 'default' },
+    type: 'kubernetes.io/dockercfg',
+    data
+  }
+  cluster.call('POST', '/api/v1/namespaces/default/secrets', secret)
+  const spec = (...names: string[]) => ({ ...of('hub.example.com/private'), imagePullSecrets: names.map(name => ({ name })) })
+  for (const name of ['first', 'second']) {
+    cluster.create(name, spec('key', 'missing'))
+    cluster.until('it is ready', () => cluster.ready(name))
+  }
+  cluster.create('other', spec('missing'))
+  waitsFor(cluster, 'other', 'ImagePullBackOff')
+  t.strictSame(
+    calls.filter(call => call.startsWith('pull')),
+    ['pull right', 'pull anonymously']
+  )
+  t.strictSame(
+    ['first', 'other'].map(name => cluster.events(name).join().includes('FailedToRetrieveImagePullSecret')),
+    [false, true]
+  )
+})
+
 t.test('a pod in back-off starts soon after its image was loaded', async t => {
   const { cluster, calls, images } = node()
   cluster.create('web', of('private'))

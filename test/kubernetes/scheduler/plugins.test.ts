@@ -510,3 +510,14 @@ t.test('events that help, and those that do not', async t => {
     t.equal(plugin(name).helpedBy?.(event, info(pod('new', parts)), cluster), want, `${name} ${event.type} ${want}`)
   }
 })
+
+t.test('a pod that restarts all its containers needs a node that declares it', async t => {
+  const able = node('able')
+  const cluster = clusterOf([
+    node('old'),
+    { ...able, status: { ...able.status, declaredFeatures: ['RestartAllContainersOnContainerExits'] } }
+  ])
+  const needy = { ...pod('p'), spec: { containers: [{ name: 'c', restartPolicyRules: [{ action: 'RestartAllContainers' }] }] } }
+  t.strictSame(verdicts('NodeDeclaredFeatures', needy, cluster), { old: "node(s) didn't match Pod's required features!", able: '' })
+  t.strictSame(verdicts('NodeDeclaredFeatures', pod('p'), cluster), { old: '', able: '' })
+})

@@ -61,7 +61,7 @@ export function* pullImage(host: PodHost, request: PullRequest): Flow<Pulled> {
   }
   // Under a fault the node does not have the image, and its registry is down.
   const isDown = (found !== undefined || registries) && subject.container !== undefined && faults.failsPull(subject.pod, subject.container)
-  if (found !== undefined && !isDown && (policy !== 'Always' || !programs)) {
+  if (found !== undefined && !isDown && (policy !== 'Always' || !programs) && (!registries || (yield* mayUse(host, subject, found)))) {
     const access = host.gates.has('KubeletEnsureSecretPulledImages') ? ' and can be accessed by the pod' : ''
     if (programs) recorder.event(about, 'Normal', 'Pulled', `Container image "${image}" already present on machine${access}`)
     return found
@@ -81,6 +81,13 @@ export function* pullImage(host: PodHost, request: PullRequest): Flow<Pulled> {
   const nowMs = ctx.clusterMs
   const pullBackOff = { image, entry: tried(backOff?.entry, nowMs), failedAtMs: nowMs, message }
   return { ok: false, waiting: { reason, message }, retryAtMs: nowMs + backOffShownMs, pullBackOff }
+}
+
+/** An image that was pulled with another pod's credentials has to be pulled again. */
+function* mayUse(host: PodHost, { pod }: Subject, image: PulledImage): Flow<boolean> {
+  const { gates, runtime } = host
+  if (!gates.has('KubeletEnsureSecretPulledImages') || runtime.mayUse?.(image, []) !== false) return true
+  return runtime.mayUse(image, (yield* fetchPullSecrets(host, pod)).secrets)
 }
 
 /** Undefined: it was given up. */

@@ -1,0 +1,24 @@
+// PullRecords: with which credentials of pods a node has pulled each image. They last as long as the kubelet. An image without a record
+// counts as preloaded, and any pod may use it.
+
+import type { RegistryAuth } from '../../kubernetes/kubelet/index.js'
+
+const imagesMax = 1_024
+const credentialsMax = 100 // Of one image.
+
+const textOf = (auth: RegistryAuth | undefined): string => JSON.stringify(auth ?? null)
+
+export class PullRecords {
+  readonly #byImage = new Map<string, readonly string[]>()
+
+  /** Without `auth` the node pulled it by itself. */
+  add(imageId: string, auth: RegistryAuth | undefined): void {
+    this.#byImage.set(imageId, [...new Set(this.#byImage.get(imageId)).add(textOf(auth))].slice(-credentialsMax))
+    if (this.#byImage.size > imagesMax) this.#byImage.delete(this.#byImage.keys().next().value as string)
+  }
+
+  allows(imageId: string, auths: readonly RegistryAuth[]): boolean {
+    const known = this.#byImage.get(imageId)
+    return known === undefined || [undefined, ...auths].some(auth => known.includes(textOf(auth)))
+  }
+}

@@ -1,0 +1,46 @@
+// Resizes on 1.37: what is filled in, what is invalid, and what the pod's node rules out.
+
+import t from 'tap'
+import { TestCluster } from '../fixture-cluster.js'
+
+const cluster = await TestCluster.start({ gates: { kubernetesVersion: '1.37' } })
+t.teardown(() => cluster.close())
+
+const pods = '/api/v1/namespaces/default/pods'
+const asking = (cpu: string) => ({ resources: { requests: { cpu } } })
+const declaredFeatures = ['InPlacePodLevelResourcesVerticalScaling', 'InPlacePodVerticalScalingInitContainers']
+await cluster.post('/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
+await cluster.post('/api/v1/nodes', { metadata: { name: 'new' }, status: { capacity: { cpu: '4' }, declaredFeatures } })
+await cluster.post('/api/v1/nodes', { metadata: { name: 'old', labels: { 'kubernetes.io/os': 'windows' } } })
+
+async function create(spec: object): Promise<any> {
+  return (await cluster.post(pods, { metadata: { generateName: 'p' }, spec })).body
+}
+
+t.test('pod-level resources are completed', async t => {
+  const containers = [{ name: 'c', image: 'a', resources: { limits: { cpu: '1', memory: '1Gi' } } }]
+  const both = { cpu: '2', memory: '1Gi' }
+  t.strictSame((await create({ containers, ...asking('2') })).spec.resources, { limits: both, requests: both })
+  t.equal((await create({ containers, resources: {} })).status.qosClass, 'Guaranteed')
+})
+
+t.test('resizes', async t => {
+  const list = (name: string, cpu: string) => [{ name, image: 'a', ...asking(cpu) }]
+  const ofInit = { initContainers: list('i', '2') }
+  const rows: [nodeName: string, change: object, said: RegExp][] = [
+    ['new', { ...asking('3'), ...ofInit }, /^ok 3$/],
+    ['new', { resources: undefined }, /^ok 2$/],
+    ['new', { resources: {} }, /pod-level resource requests cannot be removed/],
+    ['new', asking('5'), /didn't have enough allocatable resources: cpu, requested: 5000, allocatable: 4000$/],
+    ['old', { ...asking('3'), ...ofInit }, /requires features InPlacePodLevel\w+, \w+InitContainers which are not available on node "old"/],
+    ['old', { containers: list('c', '2') }, /only supported on linux nodes, node "old" is "windows"/],
+    ['gone', asking('3'), /node "gone" not found/],
+    ['gone', {}, /^ok 2$/],
+    ['', asking('5'), /^ok 5$/]
+  ]
+  for (const [nodeName, change, said] of rows) {
+    const pod = await create({ nodeName, containers: list('c', '1'), initContainers: list('i', '1'), ...asking('2') })
+    const { body } = await cluster.put(`${pods}/${pod.metadata.name}/resize`, { ...pod, spec: { ...pod.spec, ...change } })
+    t.match(body.message ?? `ok ${body.spec.resources.requests.cpu}`, said)
+  }
+})

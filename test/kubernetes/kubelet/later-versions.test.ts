@@ -1,0 +1,111 @@
+// What kubelets do since 1.35, 1.36 and 1.37.
+
+import t from 'tap'
+import type { Node, PodSpec } from '../../../lib/kubernetes/kinds/index.js'
+import { envFileValue } from '../../../lib/kubernetes/kubelet/inputs/env-files.js'
+import { findCondition } from '../../../lib/kubernetes/object/index.js'
+import { Cluster, kubeletAddress } from './cluster.js'
+
+const gates = { kubernetesVersion: '1.37' } as const
+const path = '/api/v1/namespaces/default/pods/p'
+const condition = (cluster: Cluster, type: string) => findCondition(cluster.pod('p')?.status?.conditions, type)
+
+t.test('files of variables', async t => {
+  const rows: [file: string, value: string | undefined][] = [
+    ["A='1'", '1'],
+    ["# note\r\n\r\n  B='x' # why\r\nA='1'\r\nA='2'", '1'],
+    ["B='x\nA=y'\nA='$1\n#2'", '$1\n#2'],
+    ["A='1'\nnonsense", '1'],
+    ["A= '1'", ''],
+    ["B='1'", ''],
+    ...['A=1', 'A=', 'A="1"', "A ='1'", "='1'", "A='1", "A='1' 2", "B\nA='1'"].map((file): [string, undefined] => [file, undefined])
+  ]
+  for (const [file, value] of rows) t.equal(envFileValue(file, 'A'), value, JSON.stringify(file))
+})
+
+t.test('a node declares the features that are on', async t => {
+  const featureGates = { RestartAllContainersOnContainerExits: false }
+  const { status } = new Cluster({ args: { gates: { ...gates, featureGates } } }).get<Node>('/api/v1/nodes/worker-1') as Node
+  t.strictSame(status?.declaredFeatures, [
+    'ExtendWebSocketsToKubelet',
+    'InPlacePodLevelResourcesVerticalScaling',
+    'InPlacePodVerticalScalingInitContainers'
+  ])
+  t.equal(status?.nodeInfo?.runningInUserNamespace, false)
+})
+
+const restartPolicyRules = [{ action: 'RestartAllContainers', exitCodes: { operator: 'In', values: [42] } }]
+const restarting: PodSpec = {
+  restartPolicy: 'Never',
+  initContainers: [
+    { name: 'init', image: 'busybox', command: ['sleep', '10'] },
+    { name: 'side', image: 'registry.k8s.io/pause', restartPolicy: 'Always' }
+  ],
+  containers: [{ name: 'main', image: 'example.com/work', restartPolicy: 'Never', restartPolicyRules }]
+}
+const exiting = (code: number) => ({ annotations: { 'kabuki.dev/run-seconds': '20', 'kabuki.dev/exit-code': String(code) } })
+
+for (const runtime of ['stand-in', 'simulated'] as const) {
+  t.test(`${runtime}: a rule restarts all containers, once for each exit`, async t => {
+    const cluster = new Cluster({ args: { runtime, gates, startDelayMs: 500 } })
+    cluster.create('p', restarting, exiting(42))
+    cluster.create('other', restarting, exiting(1))
+    for (const round of [1, 2]) {
+      cluster.until('they end', () => condition(cluster, 'AllContainersRestarting')?.status === 'True')
+      cluster.until('they are removed', () => cluster.status('p')?.state?.waiting?.reason === 'RestartingAllContainers')
+      t.strictSame([cluster.pod('p')?.status?.phase, condition(cluster, 'Initialized')?.status], ['Running', 'True'])
+      if (round === 2)
+        cluster.world.client.call(kubeletAddress, 1000, 'exec', {
+          namespace: 'default',
+          pod: 'web',
+          container: 'web',
+          argv: [],
+          timeoutMs: 1
+        })
+      cluster.until('they run', () => cluster.ready('p'))
+      const again = { restartCount: round, lastState: { terminated: { exitCode: 137, reason: 'RestartingAllContainers' } } }
+      t.hasStrict(cluster.pod('p')?.status, { initContainerStatuses: [again, again], containerStatuses: [again] })
+      t.equal(condition(cluster, 'AllContainersRestarting')?.status, 'False')
+    }
+    t.equal(cluster.pod('other')?.status?.phase, 'Failed')
+    cluster.until('they end', () => condition(cluster, 'AllContainersRestarting')?.status === 'True')
+    cluster.call('DELETE', path)
+    cluster.until('it is gone', () => cluster.pod('p') === undefined)
+  })
+}
+
+t.test('a pod is resized as a whole', async t => {
+  const cluster = new Cluster({ args: { runtime: 'simulated', gates } })
+  const sized = (cpu: string) => ({ limits: { cpu }, requests: { cpu } })
+  const strict = { image: 'nginx', resizePolicy: [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }] }
+  const containers = [
+    { name: 'a', ...strict },
+    { name: 'b', ...strict, resources: sized('1') },
+    { name: 'c', image: 'nginx' }
+  ]
+  cluster.create('p', { resources: sized('2'), containers })
+  cluster.until('it runs', () => cluster.ready('p'))
+  const resize = (cpu: string) => {
+    cluster.call('PATCH', path, { spec: { resources: sized(cpu) } })
+    cluster.pass(3_000)
+    const { resources, allocatedResources, containerStatuses } = cluster.pod('p')?.status ?? {}
+    return [resources, allocatedResources, containerStatuses?.map(one => one.restartCount), condition(cluster, 'PodResizePending')?.reason]
+  }
+  t.strictSame(resize('9'), [sized('2'), { cpu: '2' }, [0, 0, 0], 'Deferred'])
+  t.strictSame(resize('3'), [sized('3'), { cpu: '3' }, [1, 0, 0], undefined])
+  t.match(cluster.events('p').join('\n'), /ResizeStarted: Pod resize started: \{"containers":.*"generation":\d+\}/)
+})
+
+t.test('a running pod has a limit only if each container has one', async t => {
+  const cluster = new Cluster({ args: { runtime: 'simulated', gates, startDelayMs: 500 } })
+  const resources = { limits: { cpu: '1' }, requests: { cpu: '1' } }
+  cluster.create('p', {
+    containers: [
+      { name: 'a', image: 'nginx', resources },
+      { name: 'b', image: 'nginx' }
+    ]
+  })
+  cluster.until('it waits', () => cluster.pod('p')?.status?.resources?.limits?.cpu === '1')
+  cluster.until('it runs', () => cluster.ready('p'))
+  t.strictSame(cluster.pod('p')?.status?.resources, { requests: { cpu: '1' } })
+})
