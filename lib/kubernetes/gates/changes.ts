@@ -23,5 +23,9 @@ export const changes = {
   ResizeEventsWithGeneration: '1.35', // ResizeStarted is new, and all show the resources.
   SandboxConditionReason: '1.37', // PodReadyToStartContainers says why it is false.
   PullSecretWarningAfterFailure: '1.37', // A missing pull secret is told only if the pull fails.
+  BindingMetadataValidated: '1.35', // Its labels and annotations, which come to the pod.
+  BindingNodeNameValidated: '1.37', // It must be a name that a node can have.
+  EvictionExplainsBudget: '1.35', // A refusal quotes the budget's condition.
+  EvictionForbiddenCauses: '1.37', // Also a 403 has the cause DisruptionBudget.
   MutatingAdmissionPolicyV1: '1.36'
 } as const satisfies Readonly<Record<string, KubernetesVersion>>

@@ -38,16 +38,16 @@ const restartPolicyRules = [{ action: 'RestartAllContainers', exitCodes: { opera
 const restarting: PodSpec = {
   restartPolicy: 'Never',
   initContainers: [
-    { name: 'init', image: 'busybox', command: ['sleep', '10'] },
+    { name: 'init', image: 'busybox', command: ['sleep', '3'] },
     { name: 'side', image: 'registry.k8s.io/pause', restartPolicy: 'Always' }
   ],
   containers: [{ name: 'main', image: 'example.com/work', restartPolicy: 'Never', restartPolicyRules }]
 }
-const exiting = (code: number) => ({ annotations: { 'kabuki.dev/run-seconds': '20', 'kabuki.dev/exit-code': String(code) } })
+const exiting = (code: number) => ({ annotations: { 'kabuki.dev/run-seconds': '3', 'kabuki.dev/exit-code': String(code) } })
 
 for (const runtime of ['stand-in', 'simulated'] as const) {
   t.test(`${runtime}: a rule restarts all containers, once for each exit`, async t => {
-    const cluster = new Cluster({ args: { runtime, gates, startDelayMs: 500 } })
+    const cluster = new Cluster({ args: { runtime, gates, startDelayMs: 500, unknownImages: 'simulate' } })
     cluster.create('p', restarting, exiting(42))
     cluster.create('other', restarting, exiting(1))
     for (const round of [1, 2]) {

@@ -1,8 +1,8 @@
 // Binding: pods/binding: assigns a pod to a node, once.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Pod } from '../../kinds/index.js'
-import { type ApiObject, errors, field, formatTime } from '../../object/index.js'
+import { type Pod, validateBinding, validateBoundAnnotations } from '../../kinds/index.js'
+import { type ApiObject, errors, type FieldError, formatTime } from '../../object/index.js'
 import type { Call, Reply } from '../request/call.js'
 import type { Expected } from '../request/decoding.js'
 import { statusReply } from '../request/presentation.js'
@@ -13,7 +13,7 @@ import type { SubresourceRegistry } from './handlers.js'
 const expected: Expected = { apiVersion: 'v1', kind: 'Binding', schemaName: 'io.k8s.api.core.v1.Binding' }
 
 interface Binding extends ApiObject {
-  target?: { kind?: string; name?: string }
+  target: { kind?: string; name?: string }
 }
 
 export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
@@ -22,10 +22,10 @@ export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
   const binding = admission.object as Binding
   const { target, resource } = call
   if (binding.metadata.name !== target.name) throw errors.badRequest('name in URL does not match name in Binding object')
-  checkBinding(binding)
+  refuseFor(target.name, validateBinding(binding, registry.gates))
   yield* registry.admission.validate(admission)
   const bindingResource = { group: '', resource: 'pods/binding' }
-  const node = binding.target?.name ?? ''
+  const node = binding.target.name ?? ''
   const changed = yield* change(registry, call, dryRun, function* (found) {
     const pod = found.object as Pod
     const conflict = (why: string) => errors.conflict(bindingResource, target.name, why)
@@ -36,7 +36,11 @@ export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
     if (pod.spec.nodeName) throw conflict(`pod ${target.name} is already assigned to node ${JSON.stringify(pod.spec.nodeName)}`)
     if ((pod.spec.schedulingGates ?? []).length > 0) throw conflict(`pod ${target.name} has non-empty .spec.schedulingGates`)
     pod.spec.nodeName = node
-    if (annotations !== undefined) pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations }
+    if (annotations !== undefined) {
+      const old = { ...pod.metadata }
+      pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations }
+      if (registry.gates.has('BindingMetadataValidated')) refuseFor('', validateBoundAnnotations(pod, old))
+    }
     if (labels !== undefined && registry.gates.has('PodTopologyLabelsAdmission'))
       pod.metadata.labels = { ...pod.metadata.labels, ...labels }
     const status = pod.status ?? {}
@@ -50,10 +54,6 @@ export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
   return statusReply({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
 }
 
-function checkBinding(binding: Binding): void {
-  const faults = []
-  const kind = binding.target?.kind ?? ''
-  if (kind !== '' && kind !== 'Node') faults.push(field.notSupported('target.kind', kind, ['Node', '<empty>']))
-  if (!binding.target?.name) faults.push(field.required('target.name'))
-  if (faults.length > 0) throw errors.invalid({ group: '', kind: 'Binding' }, binding.metadata.name ?? '', faults)
+function refuseFor(name: string, faults: readonly FieldError[]): void {
+  if (faults.length > 0) throw errors.invalid({ group: '', kind: 'Binding' }, name, faults)
 }

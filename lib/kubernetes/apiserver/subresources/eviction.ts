@@ -126,7 +126,7 @@ function* charge(registry: Registry, call: Call, pod: Pod, isDryRun: boolean): F
 }
 
 function* decideCharge(registry: Registry, call: Call, budget: PodDisruptionBudget, podName: string): Flow<Decision> {
-  const fault = chargeFault(budget)
+  const fault = chargeFault(registry, budget)
   if (fault !== undefined) throw fault
   const object = charged(cloneJson(budget), podName, registry.ctx.clusterMs)
   yield* attribute(registry, call, object, budget)
@@ -134,22 +134,31 @@ function* decideCharge(registry: Registry, call: Call, budget: PodDisruptionBudg
 }
 
 /** Why the budget cannot spare a pod; undefined: it can. */
-function chargeFault({ metadata, status }: PodDisruptionBudget): StatusError | undefined {
+function chargeFault({ gates }: Registry, { metadata, status }: PodDisruptionBudget): StatusError | undefined {
   const { name = '', generation = 0 } = metadata
-  const refuse = (why: string) => errors.forbidden({ group: 'policy', resource: 'poddisruptionbudget' }, name, why)
+  const closed = `The disruption budget ${name} does not allow evicting pods currently`
+  const refuse = (why: string, cause = why): StatusError => {
+    const error = errors.forbidden({ group: 'policy', resource: 'poddisruptionbudget' }, name, why)
+    const details = { ...error.status.details, causes: [{ reason: 'DisruptionBudget', message: `${closed}: ${cause}` }] }
+    return gates.has('EvictionForbiddenCauses') ? new StatusError({ ...error.status, details }) : error
+  }
   if (status === undefined || (status.observedGeneration ?? 0) < generation) {
     return errors.disruptionBudget(`The disruption budget ${name} is still being processed by the server.`)
   }
   const { disruptionsAllowed, disruptedPods = {}, desiredHealthy, currentHealthy } = status
   if (disruptionsAllowed < 0) return refuse('pdb disruptions allowed is negative')
   if (Object.keys(disruptedPods).length > disruptedMax) {
-    return refuse('DisruptedPods map too big - too many evictions not confirmed by PDB controller')
+    return refuse(
+      'DisruptedPods map too big - too many evictions not confirmed by PDB controller',
+      'too many pending evictions not confirmed by PDB controller'
+    )
   }
   if (disruptionsAllowed > 0) return undefined
-  return errors.disruptionBudget(
-    `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`,
-    0
-  )
+  const shortage = `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`
+  if (!gates.has('EvictionExplainsBudget')) return errors.disruptionBudget(shortage, 0)
+  const { reason = '', message } = status.conditions?.find(one => one.type === 'DisruptionAllowed' && one.status === 'False') ?? {}
+  if (message && reason === 'SyncFailed') return errors.disruptionBudget(`${closed} because it failed sync: ${message}`, 0)
+  return errors.disruptionBudget(currentHealthy <= desiredHealthy ? shortage : message ? `${closed} (${reason}): ${message}` : closed, 0)
 }
 
 /** The budget with one disruption less. */

@@ -1,8 +1,21 @@
 // Binding a pod to a node: what POST pods/binding does to the pod (upstream's BindingREST).
 
-import { type Condition, dns1123SubdomainFaults, errors, field, type StatusError, setCondition } from '../../object/index.js'
+import type { Gates } from '../../gates/index.js'
+import {
+  type Condition,
+  dns1123SubdomainFaults,
+  errors,
+  type FieldError,
+  field,
+  type ObjectMeta,
+  type StatusError,
+  setCondition,
+  validateAnnotations
+} from '../../object/index.js'
 import { Faults } from '../faults.js'
+import { checkPodAnnotations } from './pod-rules/annotations.js'
 import type { Binding, Pod } from './pod-spec.js'
+import { checkFixedAnnotations } from './pod-update.js'
 
 export type BindingResult = { readonly ok: true; readonly pod: Pod } | { readonly ok: false; readonly error: StatusError }
 
@@ -26,6 +39,26 @@ export function bindPod(pod: Pod, binding: Binding, nowMs: number): BindingResul
     status: { ...status, conditions }
   }
   return { ok: true, pod: bound }
+}
+
+export function validateBinding({ metadata, target }: Binding, gates: Gates): readonly FieldError[] {
+  const faults = new Faults('', gates)
+  const isNode = !target?.kind || target.kind === 'Node'
+  if (!isNode) faults.notSupported('target.kind', target.kind, ['Node', '<empty>'])
+  faults.needs('target.name', target?.name)
+  if (isNode && gates.has('BindingNodeNameValidated')) faults.matchGiven('target.name', target?.name, dns1123SubdomainFaults)
+  if (!gates.has('BindingMetadataValidated')) return faults.errors
+  faults.errors.push(...validateAnnotations(metadata.annotations, 'metadata.annotations'))
+  faults.labels('metadata.labels', metadata.labels)
+  return faults.errors
+}
+
+/** Of a pod that has been given the annotations of its Binding. */
+export function validateBoundAnnotations({ metadata, spec }: Pod, old: ObjectMeta): readonly FieldError[] {
+  const faults = new Faults()
+  faults.within('metadata', metadata, checkFixedAnnotations, old)
+  faults.within('metadata', metadata.annotations, checkPodAnnotations, spec)
+  return [...faults.errors, ...validateAnnotations(metadata.annotations, 'metadata.annotations')]
 }
 
 function refusal(pod: Pod, name: string): string | undefined {

@@ -1,4 +1,4 @@
-// Resizes on 1.37: what is filled in, what is invalid, and what the pod's node rules out.
+// Resizes, bindings and evictions of pods on 1.37.
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
@@ -43,4 +43,26 @@ t.test('resizes', async t => {
     const { body } = await cluster.put(`${pods}/${pod.metadata.name}/resize`, { ...pod, spec: { ...pod.spec, ...change } })
     t.match(body.message ?? `ok ${body.spec.resources.requests.cpu}`, said)
   }
+})
+
+t.test('bindings and evictions say more of what is wrong', async t => {
+  const pod = await create({ containers: [{ name: 'c', image: 'a' }] })
+  const { name } = pod.metadata
+  const bind = async (node: string, more = {}) =>
+    (await cluster.post(`${pods}/${name}/binding`, { metadata: { name, ...more }, target: { name: node } })).body.message
+  t.match(await bind('A'), 'target.name: Invalid value')
+  t.match(await bind('new', { labels: { a: '?' } }), 'metadata.labels: Invalid value')
+  t.match(await bind('new', { annotations: { 'kubernetes.io/config.mirror': 'a' } }), 'may not add mirror pod annotation')
+  await cluster.put(`${pods}/${name}/status`, { ...pod, status: { phase: 'Running' } })
+  const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets'
+  const { body } = await cluster.post(budgets, { metadata: { name: 'b' }, spec: { selector: {} } })
+  const failed = {
+    type: 'DisruptionAllowed',
+    status: 'False',
+    reason: 'SyncFailed',
+    message: 'why',
+    lastTransitionTime: body.metadata.creationTimestamp
+  }
+  await cluster.put(`${budgets}/b/status`, { ...body, status: { ...body.status, observedGeneration: 1, conditions: [failed] } })
+  t.match((await cluster.post(`${pods}/${name}/eviction`, { metadata: { name } })).body.details.causes[0].message, /failed sync: why$/)
 })
