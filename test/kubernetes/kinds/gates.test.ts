@@ -9,11 +9,13 @@ import {
   type GateName,
   gatedFields,
   gateNames,
+  kubernetesVersions,
   stateOf,
   switchesOf
 } from '../../../lib/kubernetes/gates/index.js'
 import { dropGatedFields, kindsWith } from '../../../lib/kubernetes/kinds/index.js'
 import type { Schema } from '../../../lib/kubernetes/object/index.js'
+import { modelsOf } from './drawn.js'
 import { kindOf } from './kind-of.js'
 
 const models: Record<string, Schema> = JSON.parse(readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8'))
@@ -57,9 +59,13 @@ t.test('what becomes of a choice', async t => {
 const schemas = { get: (name: string) => models[name] }
 
 t.test('the fields of a closed gate are dropped, unless the stored object uses that gate', async t => {
+  const ofVersions = kubernetesVersions.map(version => modelsOf(version))
   for (const path of gatedFields.keys()) {
     const at = path.lastIndexOf('.')
-    t.ok(models[path.slice(0, at)]?.properties?.[path.slice(at + 1)], `${path} is a field`)
+    t.ok(
+      ofVersions.some(all => all[path.slice(0, at)]?.properties?.[path.slice(at + 1)]),
+      `${path} is a field`
+    )
   }
   const bare = { containers: [{ name: 'c' }] }
   const table = {
