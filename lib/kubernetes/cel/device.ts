@@ -15,6 +15,7 @@ import { Dictionary, type Entry, Failure, type Key, type Value } from './values/
 
 /** As a ResourceSlice has it. */
 export interface SelectableDevice {
+  readonly allowMultipleAllocations?: boolean
   readonly attributes?: Readonly<Record<string, DeviceValue>>
   readonly capacity?: Readonly<Record<string, { readonly value?: string }>>
 }
@@ -37,6 +38,7 @@ const fields: Readonly<Record<string, Type>> = {
   capacity: mapOf(string, mapOf(string, typeNames.Quantity as Type))
 }
 const deviceType: Type = { kind: 'object', name: 'kubernetes.DRADevice', parts: [], field: name => getOwn(fields, name) }
+const shareableType: Type = { ...deviceType, field: name => (name === 'allowMultipleAllocations' ? types.bool : getOwn(fields, name)) }
 
 // What the API lets a device have.
 const driverCharactersMax = 63
@@ -50,8 +52,13 @@ function sizeAt([, field, ...inner]: readonly string[]): number | undefined {
   return inner.at(-1) === '@keys' ? driverCharactersMax : propertiesMax
 }
 
-export function compileDeviceSelector(expression: string): DeviceSelectorResult {
-  const result = compileExpression(expression, { variables: { device: deviceType }, sizeAt, hasBindings: true })
+/** `isShareable`: devices have the field of consumable capacity. */
+export function compileDeviceSelector(expression: string, isShareable = true): DeviceSelectorResult {
+  const result = compileExpression(expression, {
+    variables: { device: isShareable ? shareableType : deviceType },
+    sizeAt,
+    hasBindings: true
+  })
   if (!result.ok) return result
   const { compiled } = result
   const { kind, name } = compiled.type
@@ -68,9 +75,10 @@ export class CompiledSelector {
   }
 
   /** A text says why that cannot be told. */
-  matches(driver: string, { attributes = {}, capacity = {} }: SelectableDevice): boolean | string {
+  matches(driver: string, { attributes = {}, capacity = {}, allowMultipleAllocations = false }: SelectableDevice): boolean | string {
     const device = dictionary({
       driver,
+      allowMultipleAllocations,
       attributes: byDomain(driver, attributes, attributeValue),
       capacity: byDomain(driver, capacity, ({ value = '' }) => {
         const parsed = parseQuantity(value)

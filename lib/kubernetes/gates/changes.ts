@@ -27,5 +27,19 @@ export const changes = {
   BindingNodeNameValidated: '1.37', // It must be a name that a node can have.
   EvictionExplainsBudget: '1.35', // A refusal quotes the budget's condition.
   EvictionForbiddenCauses: '1.37', // Also a 403 has the cause DisruptionBudget.
+  DRARevisedStrategies: '1.35', // Other words and paths for faults, the effect None, and tolerations only with their gate.
+  DRACompletePools: '1.35', // Incomplete pools give no devices, and an invalid one rules out only its nodes.
+  DRAPrioritizedListScoring: '1.35',
+  DRAClaimsDoNotBlockOwner: '1.35',
+  DRAImplicitResourceQuota: '1.35', // A pod's `deviceclass.resource.kubernetes.io/CLASS` counts in quotas.
+  DRARevisedAttributes: '1.36', // A wrong key is a fault of its map, and the values of attributes have a limit.
+  DRADeclarativeValidation: '1.37', // Generated rules decide, in their own words. Request policies and results have more rules.
+  DRACompactConfiguration: '1.37', // An allocation has each configuration once, without requests if it is for all.
+  DRASelectorHints: '1.37',
+  DRAExtendedResourceHealth: '1.37',
+  DRAAdvertisedHealthService: '1.37',
+  ResourceSlicePoolSelector: '1.37',
+  BalancedAllocationByImprovement: '1.36',
+  RevisedPostFilterMessages: '1.37',
   MutatingAdmissionPolicyV1: '1.36'
 } as const satisfies Readonly<Record<string, KubernetesVersion>>

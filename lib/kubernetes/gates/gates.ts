@@ -34,6 +34,7 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
       'core.v1.ServiceAccountTokenProjection.user'
     ]
   },
+  ClearingNominatedNodeNameAfterBinding: { switches: 'off' },
   ClusterTrustBundleProjection: { fields: ['core.v1.VolumeProjection.clusterTrustBundle'] },
   ContainerRestartRules: {
     switches: 'always',
@@ -46,6 +47,7 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   ContainerStopSignals: { switches: 'always', fields: ['core.v1.Lifecycle.stopSignal'] },
   CoordinatedLeaderElection: { fields: ['coordination.v1.LeaseSpec.preferredHolder', 'coordination.v1.LeaseSpec.strategy'] },
   DRAConsumableCapacity: {
+    switches: 'off',
     fields: [
       'resource.v1.Device.allowMultipleAllocations',
       'resource.v1.AllocatedDeviceStatus.shareID',
@@ -57,7 +59,9 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
       'resource.v1.ExactDeviceRequest.capacity'
     ]
   },
+  DRADerivedAttributes: { fields: ['resource.v1.DeviceSubRequest.derivedAttributes', 'resource.v1.ExactDeviceRequest.derivedAttributes'] },
   DRADeviceBindingConditions: {
+    switches: 'off',
     fields: [
       'resource.v1.AllocationResult.allocationTimestamp',
       'resource.v1.DeviceRequestAllocationResult.bindingConditions',
@@ -67,9 +71,33 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
       'resource.v1.Device.bindsToNode'
     ]
   },
-  DRADeviceTaints: { fields: ['resource.v1.Device.taints'] },
-  DRAExtendedResource: { fields: ['resource.v1.DeviceClassSpec.extendedResourceName', 'core.v1.PodStatus.extendedResourceClaimStatus'] },
+  DRADeviceCompatibilityGroups: { fields: ['resource.v1.DeviceCounterConsumption.compatibilityGroups'] },
+  DRADeviceTaintRules: { switches: 'off' },
+  DRADeviceTaints: { switches: 'off', fields: ['resource.v1.Device.taints'] },
+  DRAExtendedResource: {
+    switches: 'off',
+    fields: ['resource.v1.DeviceClassSpec.extendedResourceName', 'core.v1.PodStatus.extendedResourceClaimStatus']
+  },
+  DRAListTypeAttributes: {
+    fields: [
+      'resource.v1.DeviceAttribute.bools',
+      'resource.v1.DeviceAttribute.ints',
+      'resource.v1.DeviceAttribute.strings',
+      'resource.v1.DeviceAttribute.versions'
+    ]
+  },
+  DRANodeAllocatableResources: {
+    fields: [
+      'core.v1.PodStatus.nodeAllocatableResourceClaimStatuses',
+      'resource.v1.Device.nodeAllocatableResourceMappings',
+      'resource.v1.Device.nodeAllocatableResources'
+    ]
+  },
+  DRAOptionalNodeOperations: {
+    fields: ['resource.v1.DeviceRequestAllocationResult.skipNodeOperations', 'resource.v1.ResourceSliceSpec.skipNodeOperations']
+  },
   DRAPartitionableDevices: {
+    switches: 'off',
     fields: [
       'resource.v1.Device.allNodes',
       'resource.v1.Device.consumesCounters',
@@ -79,6 +107,8 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
       'resource.v1.ResourceSliceSpec.sharedCounters'
     ]
   },
+  DRAPartitionableDevicesType: { fields: ['resource.v1.ResourceSliceSpec.partitionTypeAttribute'] },
+  DRAResourceClaimGranularStatusAuthorization: { switches: 'off' },
   DeploymentReplicaSetTerminatingReplicas: {
     fields: ['apps.v1.DeploymentStatus.terminatingReplicas', 'apps.v1.ReplicaSetStatus.terminatingReplicas']
   },
@@ -108,15 +138,19 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   },
   MutatingAdmissionPolicy: { switches: 'always', version: 'admissionregistration.k8s.io/v1beta1' },
   NodeDeclaredFeatures: { fields: ['core.v1.NodeStatus.declaredFeatures'] },
+  NominatedNodeNameForExpectation: { switches: 'off' },
   PodCertificateRequest: { fields: ['core.v1.VolumeProjection.podCertificate'] },
   PodLevelResources: { switches: 'always', fields: ['core.v1.PodSpec.resources'] },
   PodLevelResourcesFixDefaulting: { switches: 'off' },
   PodLevelResourcesFixKubeletQOSClass: { switches: 'off' },
   PodTopologyLabelsAdmission: { switches: 'always' },
   ReduceDefaultCrashLoopBackOffDecay: { switches: 'always' },
-  ResourceHealthStatus: { fields: ['core.v1.ContainerStatus.allocatedResourcesStatus'] },
+  ResourceHealthStatus: { switches: 'off', fields: ['core.v1.ContainerStatus.allocatedResourcesStatus'] },
+  ResourceHealthStatusMessage: { switches: 'off', fields: ['core.v1.ResourceHealth.message'] },
   RestartAllContainersOnContainerExits: { switches: 'off' },
-  VolumeBindMountOptions: { fields: ['core.v1.VolumeMount.bindMountOptions'] }
+  StorageCapacityScoring: { switches: 'off' },
+  VolumeBindMountOptions: { fields: ['core.v1.VolumeMount.bindMountOptions'] },
+  VolumeLimitScaling: { switches: 'off', fields: ['storage.v1.CSIDriverSpec.preventPodSchedulingIfMissing'] }
 }
 
 /** What a cluster has or lacks. A version stands for itself and all later ones: rows of tables name it, but behaviour does not. */

@@ -46,6 +46,8 @@ export interface Kind<T extends ApiObject = ApiObject> {
 
   /** Fills in what the user left out, as upstream's versioned defaults do. Idempotent; run on every decode. */
   defaults(object: T, gates?: Gates): void
+  /** Fills in the defaults that are the current time. Run after `defaults`, and again before validation, then with `old` for an update. */
+  stamp?(object: T, nowMs: number, old?: T): void
   /** Resets what a client may not set at creation (status, for most). Metadata is `beforeCreate`'s. */
   prepareForCreate(object: T, gates?: Gates): void
   /** Carries over from `old` what an update of the main resource may not change (status, for most). */

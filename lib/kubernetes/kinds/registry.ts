@@ -54,6 +54,7 @@ import { clusterRoleBindingKind } from './rbac/cluster-role-binding.js'
 import { roleKind } from './rbac/role.js'
 import { roleBindingKind } from './rbac/role-binding.js'
 import { deviceClassKind } from './resource/device-class.js'
+import { deviceTaintRuleKind } from './resource/device-taint-rule.js'
 import { resourceClaimKind } from './resource/resource-claim.js'
 import { resourceClaimTemplateKind } from './resource/resource-claim-template.js'
 import { resourceSliceKind } from './resource/resource-slice.js'
@@ -120,6 +121,7 @@ const served: readonly Kind[] = [
   priorityLevelConfigurationKind,
   componentStatusKind,
   deviceClassKind,
+  deviceTaintRuleKind,
   resourceClaimKind,
   resourceClaimTemplateKind,
   resourceSliceKind,

@@ -40,6 +40,7 @@ export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, crea
   if (kind.generationChanged !== undefined) meta.generation = 1
   else if (meta.generation === 0) delete meta.generation // Any other stays, as upstream, where nobody counts.
   if (meta.generateName && !meta.name) meta.name = generateName(meta.generateName, creation.random)
+  kind.stamp?.(object, creation.nowMs)
   kind.prepareForCreate(object)
   const { namespaced } = kind
   const faults = [

@@ -307,10 +307,24 @@ ResourceClaimSpec: [{ devices: { requests: [{}] } }]
 DeviceRequest: [{ exactly: {} }, { exactly: null, firstAvailable: [{}] }]
 ExactDeviceRequest: [{}, { allocationMode: All }, { adminAccess: false }]
 DeviceSubRequest: [{}, { allocationMode: All }]
-DeviceConstraint: [{ matchAttribute: example.com/a }]
+DeviceConstraint: [{ matchAttribute: example.com/a }, { matchAttribute: null, distinctAttribute: example.com/a }]
 DeviceToleration: [{ key: a, operator: Equal }]
-DeviceRequestAllocationResult: [{}, { adminAccess: false }]
+DeviceRequestAllocationResult:
+  - {}
+  - adminAccess: false
+  - &binding { bindingConditions: [Ready], bindingFailureConditions: [Failed] }
+  - shareID: 00000000-0000-4000-8000-000000000000
 ResourceClaimStatus: [{ allocation: { devices: { results: [{}] } } }]
 NetworkDeviceData: [{}, { ips: [192.0.2.1/24] }]
-ResourceSliceSpec: [{ nodeName: a }, { nodeName: null, allNodes: true }, { nodeName: null, nodeSelector: {} }]
+ResourceSliceSpec:
+  - nodeName: a
+  - { nodeName: null, allNodes: true }
+  - { nodeName: null, nodeSelector: {} }
+  - { nodeName: null, perDeviceNodeSelection: true }
+Device: [{}, *binding, { allowMultipleAllocations: true, capacity: { a: { value: "8" } } }]
+DeviceCapacity: [{ value: "8" }]
+CapacityRequestPolicy: [{ default: "2" }, { validValues: ["2", "4"] }]
+CapacityRequestPolicyRange: [{ min: "2" }, { max: "6", step: "2" }]
+DeviceTaint: [{ key: a, effect: NoSchedule, timeAdded: "2020-01-01T00:00:00Z" }]
+DeviceClassSpec: [{}, { extendedResourceName: example.com/a }]
 DeviceAttribute: [{ int: 1 }, { int: null, bool: true }, { int: null, string: a }, { int: null, version: 1.0.0 }]

@@ -13,6 +13,7 @@ import { defaultIngressClass } from './plugins/default-ingress-class.js'
 import { defaultStorageClass } from './plugins/default-storage-class.js'
 import { defaultTolerationSeconds } from './plugins/default-toleration-seconds.js'
 import { deviceAdmin } from './plugins/device-admin.js'
+import { deviceStatus } from './plugins/device-status.js'
 import { limitRanger } from './plugins/limit-ranger.js'
 import { namespaceLifecycle } from './plugins/namespace-lifecycle.js'
 import { nodeRestriction } from './plugins/node-restriction.js'
@@ -65,6 +66,7 @@ export const plugins: readonly Plugin[] = [
   // What upstream's registries do, between mutating and validating admission.
   certificateRequester,
   deviceAdmin,
+  deviceStatus,
   validatingPolicies,
   validatingWebhooks,
   definitionNames,

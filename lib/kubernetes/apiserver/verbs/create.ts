@@ -33,6 +33,7 @@ export function* create(registry: Registry, call: Call): Flow<Reply> {
   wipeSystemFields(object)
   placeNew(call, object)
   resource.kind.defaults(object)
+  resource.kind.stamp?.(object, registry.ctx.clusterMs)
   call.audited?.asksWith(object)
   dropDoubleOwners(call, object)
   attributeNew(registry, call, object)

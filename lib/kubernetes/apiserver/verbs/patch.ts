@@ -65,6 +65,7 @@ export function* patch(registry: Registry, call: Call): Flow<Reply> {
     warn(call, [...warnings]) // Whoever is refused is told, too.
     checkNames(call, object)
     resource.kind.defaults(object)
+    resource.kind.stamp?.(object, registry.ctx.clusterMs)
     yield* attribute(registry, call, object, found.object)
     return yield* decideUpdate(registry, call, object, found)
   })

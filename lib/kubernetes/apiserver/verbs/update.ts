@@ -32,6 +32,7 @@ export function* update(registry: Registry, call: Call): Flow<Reply> {
   const object = decodeObject(call.body, call.contentType, expectedOf(resource.kind), validation, registry.decoders, call.warnings)
   checkNames(call, object)
   resource.kind.defaults(object)
+  resource.kind.stamp?.(object, registry.ctx.clusterMs)
   call.audited?.asksWith(object)
   dropDoubleOwners(call, object)
   function* replace(found: Found): Flow<Decision> {
@@ -167,6 +168,7 @@ function prepare(
   }
   const part = kind.subresources.find(({ name }) => name === target.subresource)?.part
   if (part !== undefined) return beforePartUpdate(kind, part, object, old, judgement)
+  kind.stamp?.(object, ctx.clusterMs, old)
   return beforeUpdate(kind, object, old, judgement)
 }
 

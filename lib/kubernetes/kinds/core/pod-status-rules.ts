@@ -4,6 +4,7 @@ import type { Gates } from '../../gates/index.js'
 import { dns1123SubdomainFaults, type FieldError, qualifiedNameFaults, rangeFault } from '../../object/index.js'
 import { Faults } from '../faults.js'
 import { checkFamilies, checkImmutable, checkIP, int32Max } from '../validation.js'
+import { checkDeviceStatuses } from './pod-device-status.js'
 import type { Container, Pod, PodSpec } from './pod-spec.js'
 import type { ContainerStatus, PodStatus } from './pod-status.js'
 import { checkFixedAnnotations } from './pod-update.js'
@@ -37,6 +38,7 @@ export function validatePodStatusUpdate(pod: Pod, old: Pod, gates?: Gates): Fiel
   checkClaims(faults, status, old.spec)
   checkAddresses(faults, status)
   for (const list of lists) faults.each(list, status[list], checkUser, old.spec)
+  checkDeviceStatuses(faults, pod)
   return faults.errors
 }
 

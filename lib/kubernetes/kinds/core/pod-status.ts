@@ -8,6 +8,10 @@ export interface PodStatus {
   conditions?: Condition[]
   containerStatuses?: ContainerStatus[]
   ephemeralContainerStatuses?: ContainerStatus[]
+  extendedResourceClaimStatus?: {
+    requestMappings?: { containerName?: string; requestName?: string; resourceName?: string }[]
+    resourceClaimName?: string
+  }
   hostIP?: string
   hostIPs?: { ip: string }[]
   initContainerStatuses?: ContainerStatus[]
@@ -27,6 +31,7 @@ export interface PodStatus {
 
 export interface ContainerStatus {
   allocatedResources?: ResourceList
+  allocatedResourcesStatus?: { name: string; resources?: { health?: string; message?: string; resourceID: string }[] }[]
   containerID?: string
   image: string
   imageID: string

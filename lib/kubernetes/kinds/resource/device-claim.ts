@@ -1,16 +1,18 @@
 // Device claim: which devices are asked for: by class and by their attributes, and what has to be so of all of them together.
 
 import { compileDeviceSelector } from '../../cel/index.js'
+import { defaultGates } from '../../gates/index.js'
 import {
   byteLength,
   dns1123LabelFaults,
   dns1123SubdomainFaults,
   type Json,
   labelValueFaults,
+  type NameCheck,
   qualifiedNameFaults
 } from '../../object/index.js'
-import { checkDriverName } from '../core/pod-rules/volume-sources.js'
 import type { Faults } from '../faults.js'
+import { checkDriver, inGoOrder, isDeclarative, isRevised, longNameFaults } from './formats.js'
 import { checkFullName } from './qualified-name.js'
 
 export interface DeviceClaim {
@@ -39,7 +41,7 @@ export interface DeviceRequest {
 export interface ExactRequest {
   adminAccess?: boolean
   allocationMode?: string // All, ExactCount
-  capacity?: Json
+  capacity?: { requests?: Record<string, string> }
   count?: number
   deviceClassName?: string
   selectors?: DeviceSelector[]
@@ -73,6 +75,14 @@ export function defaultDeviceClaim({ requests = [] }: DeviceClaim): void {
   }
 }
 
+/** 1.34 keeps tolerations although their gate is closed, so the table of gates cannot name them. */
+export function dropTolerations(claim: DeviceClaim | undefined, old: DeviceClaim | undefined, gates = defaultGates): void {
+  if (gates.has('DRADeviceTaints') || !gates.has('DRARevisedStrategies')) return
+  const all = (one: DeviceClaim = {}): ExactRequest[] =>
+    (one.requests ?? []).flatMap(({ exactly = {}, firstAvailable = [] }) => [exactly, ...firstAvailable])
+  if (!all(old).some(({ tolerations }) => tolerations?.length)) for (const request of all(claim)) delete request.tolerations
+}
+
 /** What may be named of a claim: `request`, `request/alternative`. */
 export function requestNames({ requests = [] }: DeviceClaim): ReadonlySet<string> {
   return new Set(
@@ -83,10 +93,14 @@ export function requestNames({ requests = [] }: DeviceClaim): ReadonlySet<string
 export function checkDeviceClaim(faults: Faults, claim: DeviceClaim): void {
   const names = requestNames(claim)
   checkSet(faults, 'requests', claim.requests, listMax, checkRequest, ({ name = '' }) => name, 'name')
-  checkList(faults, 'constraints', claim.constraints, listMax, (_faults, { requests, matchAttribute }) => {
+  checkList(faults, 'constraints', claim.constraints, listMax, (_faults, { requests, matchAttribute, distinctAttribute }) => {
     checkReferences(faults, requests, names)
-    if (matchAttribute === undefined) faults.required('matchAttribute')
-    else checkFullName(faults, 'matchAttribute', matchAttribute)
+    if (matchAttribute !== undefined) checkFullName(faults, 'matchAttribute', matchAttribute)
+    if (distinctAttribute !== undefined && (matchAttribute === undefined || isDeclarative(faults)))
+      checkFullName(faults, 'distinctAttribute', distinctAttribute)
+    if ((matchAttribute ?? distinctAttribute) !== undefined) return
+    if (!faults.gates.has('DRAConsumableCapacity')) faults.required('matchAttribute')
+    else faults.required('', 'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set')
   })
   checkList(faults, 'config', claim.config, listMax, (_faults, config) => {
     checkReferences(faults, config.requests, names)
@@ -101,6 +115,7 @@ export function checkList<T>(faults: Faults, name: string, items: readonly T[] |
   faults.each(name, items, check)
 }
 
+/** `place`: the field that is the key. `shown`: how a fault shows an item that is there twice. */
 export function checkSet<T>(
   faults: Faults,
   name: string,
@@ -108,13 +123,14 @@ export function checkSet<T>(
   max: number,
   check: Check<T>,
   keyOf: (item: T) => string,
-  place = ''
+  place = '',
+  shown: (item: T) => unknown = isDeclarative(faults) ? inGoOrder : keyOf
 ): void {
   const keys = new Set<string>()
   checkList(faults, name, items, max, (_faults, item) => {
     check(faults, item)
     const key = keyOf(item)
-    if (keys.has(key)) faults.duplicate(place, key)
+    if (keys.has(key)) faults.duplicate(isRevised(faults) ? '' : place, shown(item))
     keys.add(key)
   })
 }
@@ -123,19 +139,26 @@ function checkRequest(faults: Faults, { name = '', exactly, firstAvailable = [] 
   faults.match('name', name, dns1123LabelFaults)
   const checkAlternative: Check<(typeof firstAvailable)[number]> = (_faults, alternative) => {
     faults.match('name', alternative.name ?? '', dns1123LabelFaults)
-    checkExact(faults, alternative)
+    checkExact(faults, alternative, isDeclarative(faults) ? longNameFaults : undefined)
   }
-  checkSet(faults, 'firstAvailable', firstAvailable, alternativesMax, checkAlternative, one => one.name ?? '', 'name')
-  faults.within('exactly', exactly, checkExact)
+  const hasBoth = exactly !== undefined && firstAvailable.length > 0
+  if (!hasBoth || !isRevised(faults)) {
+    checkSet(faults, 'firstAvailable', firstAvailable, alternativesMax, checkAlternative, one => one.name ?? '', 'name')
+    faults.within('exactly', exactly, checkExact, dns1123SubdomainFaults)
+  }
   const rule = 'exactly one of `exactly` or `firstAvailable` is required'
   if (exactly === undefined && firstAvailable.length === 0) faults.required('', rule)
-  if (exactly !== undefined && firstAvailable.length > 0) faults.invalid('', null, `${rule}, but multiple fields are set`)
+  if (hasBoth) faults.invalid('', null, `${rule}, but multiple fields are set`)
 }
 
 const modes = ['All', 'ExactCount']
 
-function checkExact(faults: Faults, { deviceClassName, selectors, allocationMode = '', count = 0, tolerations }: ExactRequest): void {
-  faults.matchNeeded('deviceClassName', deviceClassName, dns1123SubdomainFaults)
+function checkExact(
+  faults: Faults,
+  { deviceClassName, selectors, allocationMode = '', count = 0, tolerations }: ExactRequest,
+  classFaults: NameCheck = dns1123SubdomainFaults
+): void {
+  faults.matchNeeded('deviceClassName', deviceClassName, classFaults)
   checkSelectors(faults, selectors)
   if (!modes.includes(allocationMode)) faults.notSupported('allocationMode', allocationMode, modes)
   else if (allocationMode === 'ExactCount' && count <= 0) faults.invalid('count', count, 'must be greater than zero')
@@ -143,16 +166,15 @@ function checkExact(faults: Faults, { deviceClassName, selectors, allocationMode
   faults.each('tolerations', tolerations, checkToleration)
 }
 
-const effects = ['NoExecute', 'NoSchedule']
+export const taintEffects = ['NoExecute', 'NoSchedule', 'None']
 
-/** Taints of devices are off by default in 1.34, but who tolerates them is heard all the same. */
-function checkToleration(faults: Faults, { key, operator = '', value = '', effect }: DeviceToleration): void {
+export function checkToleration(faults: Faults, { key, operator = '', value = '', effect }: DeviceToleration): void {
   faults.matchGiven('key', key, qualifiedNameFaults)
   if (operator === 'Exists') {
     if (value !== '') faults.invalid('value', value, 'must be empty for operator `Exists`')
   } else if (operator === 'Equal') faults.match('value', value, labelValueFaults)
   else faults.notSupported('operator', operator, ['Equal', 'Exists'])
-  if (effect) faults.oneOfGiven('effect', effect, effects)
+  if (effect) faults.oneOfGiven('effect', effect, isRevised(faults) ? taintEffects : taintEffects.slice(0, 2))
 }
 
 export function checkSelectors(faults: Faults, selectors: readonly DeviceSelector[] | undefined): void {
@@ -164,7 +186,7 @@ export function checkSelectors(faults: Faults, selectors: readonly DeviceSelecto
 
 function checkExpression(faults: Faults, expression: string): void {
   if (byteLength(expression) > expressionBytesMax) return faults.tooLong('cel.expression', expressionBytesMax)
-  const compiled = compileDeviceSelector(expression)
+  const compiled = compileDeviceSelector(expression, faults.gates.has('DRAConsumableCapacity'))
   if (compiled.ok) return
   if (compiled.isCostly === true) faults.forbidden('cel.expression', compiled.fault)
   else faults.invalid('cel.expression', expression, compiled.fault)
@@ -172,7 +194,7 @@ function checkExpression(faults: Faults, expression: string): void {
 
 const referenceFault = "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'"
 
-function checkReferences(faults: Faults, requests: readonly string[] | undefined, names: ReadonlySet<string>): void {
+export function checkReferences(faults: Faults, requests: readonly string[] | undefined, names: ReadonlySet<string>): void {
   const check: Check<string> = (_faults, name) => checkReference(faults, '', name, names)
   checkSet(faults, 'requests', requests, listMax, check, name => name)
 }
@@ -185,7 +207,7 @@ export function checkReference(faults: Faults, at: string, name: string, names: 
 
 export function checkConfiguration(faults: Faults, { opaque }: DeviceConfiguration): void {
   if (opaque === undefined) return faults.required('opaque')
-  checkDriverName(faults, 'opaque.driver', opaque.driver)
+  checkDriver(faults, 'opaque.driver', opaque.driver, isDeclarative(faults))
   checkRawObject(faults, 'opaque.parameters', opaque.parameters)
 }
 

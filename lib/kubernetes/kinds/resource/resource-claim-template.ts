@@ -6,7 +6,7 @@ import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkTemplateMetadata, immutable } from '../validation.js'
-import { checkDeviceClaim, defaultDeviceClaim } from './device-claim.js'
+import { checkDeviceClaim, defaultDeviceClaim, dropTolerations } from './device-claim.js'
 import type { ResourceClaimSpec } from './resource-claim.js'
 
 export interface ResourceClaimTemplate extends ApiObject {
@@ -22,8 +22,10 @@ export const resourceClaimTemplateKind: Kind<ResourceClaimTemplate> = defineKind
     template.spec.spec.devices ??= {}
     defaultDeviceClaim(template.spec.spec.devices)
   },
-  validate: ({ spec }) => {
-    const faults = new Faults('spec')
+  prepareForCreate: ({ spec }, gates) => dropTolerations(spec.spec?.devices, undefined, gates),
+  prepareForUpdate: ({ spec }, old, gates) => dropTolerations(spec.spec?.devices, old.spec.spec?.devices, gates),
+  validate: ({ spec }, gates) => {
+    const faults = new Faults('spec', gates)
     faults.within('metadata', spec.metadata, checkTemplateMetadata)
     faults.within('spec.devices', spec.spec?.devices, checkDeviceClaim)
     return faults.errors

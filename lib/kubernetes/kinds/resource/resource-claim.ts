@@ -1,5 +1,6 @@
 // ResourceClaim: devices that pods ask for, and which they were given.
 
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -10,14 +11,14 @@ import {
   column,
   dns1123LabelFaults,
   type FieldError,
+  field,
   type Json,
   nameColumn,
   semanticEqual
 } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
 import { checkNodeSelector } from '../core/pod-rules/scheduling.js'
-import { checkDriverName } from '../core/pod-rules/volume-sources.js'
-import { defineKind, keepAllBeside, statusSubresource } from '../definition.js'
+import { defineKind, keepAllBeside, keepStatus, nothingButStatus, resetStatus, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable, checkInterfaceAddress, immutable } from '../validation.js'
@@ -27,14 +28,19 @@ import {
   checkList,
   checkRawObject,
   checkReference,
+  checkReferences,
   checkSet,
+  checkToleration,
   type DeviceClaim,
   type DeviceConfiguration,
   type DeviceToleration,
   defaultDeviceClaim,
+  dropTolerations,
   listMax,
   requestNames
 } from './device-claim.js'
+import { type BindingConditions, checkBindingConditions } from './device-features.js'
+import { checkDriver, checkShareId, inGoOrder, isDeclarative, isRevised } from './formats.js'
 import { checkPoolName } from './pool-name.js'
 
 export interface ResourceClaim extends ApiObject {
@@ -58,12 +64,14 @@ export interface DeviceAllocation {
   nodeSelector?: Parameters<typeof checkNodeSelector>[1]
 }
 
-export interface AllocatedDevice {
+export interface AllocatedDevice extends BindingConditions {
   adminAccess?: boolean
+  consumedCapacity?: Record<string, string>
   device?: string
   driver?: string
   pool?: string
   request?: string
+  shareID?: string
   tolerations?: DeviceToleration[]
 }
 
@@ -75,6 +83,7 @@ export interface DeviceStatus {
   driver?: string
   networkData?: { hardwareAddress?: string; interfaceName?: string; ips?: string[] }
   pool?: string
+  shareID?: string
 }
 
 export interface Consumer {
@@ -96,12 +105,21 @@ export const resourceClaimKind: Kind<ResourceClaim> = defineKind<ResourceClaim>(
       for (const toleration of tolerations) toleration.operator ||= 'Equal'
     }
   },
-  validate: ({ spec }) => {
-    const faults = new Faults('spec')
-    faults.within('devices', spec.devices, checkDeviceClaim)
-    return faults.errors
+  prepareForCreate: (claim, gates) => {
+    resetStatus(claim)
+    dropTolerations(claim.spec.devices, undefined, gates)
   },
-  validateUpdate: ({ spec }, { spec: old }) => immutable('spec', spec, old),
+  prepareForUpdate: (claim, old, gates) => {
+    keepStatus(claim, old)
+    dropTolerations(claim.spec.devices, old.spec.devices, gates)
+  },
+  validate: validateSpec,
+  varies: gates =>
+    gates.has('DRARevisedStrategies') ? { validate: () => [], validateNew: validateSpec, statusResets: nothingButStatus } : {},
+  validateUpdate: ({ spec }, { spec: old }, gates) => {
+    const found = immutable('spec', spec, old)
+    return found.length > 0 && isDeclarative(new Faults('', gates)) ? [field.invalid('spec', null, 'field is immutable')] : found
+  },
   // What was said of devices goes with them.
   prepareForStatusUpdate: (claim, old) => {
     keepAllBeside(claim, old)
@@ -126,7 +144,19 @@ export const resourceClaimKind: Kind<ResourceClaim> = defineKind<ResourceClaim>(
   }
 })
 
-const idOf = ({ driver, pool, device }: DeviceStatus): string => `${driver}/${pool}/${device}`
+function validateSpec({ spec }: ResourceClaim, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('spec', gates)
+  faults.within('devices', spec.devices, checkDeviceClaim)
+  return faults.errors
+}
+
+const idOf = ({ driver, pool, device, shareID }: DeviceStatus): string => `${driver}/${pool}/${device}${shareID ? `/${shareID}` : ''}`
+
+function shownId(faults: Faults, status: DeviceStatus): unknown {
+  const { driver = '', pool = '', device = '', shareID = '' } = status
+  return isRevised(faults) ? { Driver: driver, Pool: pool, Device: device, ShareID: shareID } : idOf(status)
+}
+
 const devicesOf = (status: ResourceClaimStatus = {}): ReadonlySet<string> => new Set(status.allocation?.devices?.results?.map(idOf))
 
 const consumersMax = 256
@@ -137,10 +167,11 @@ const hardwareAddressBytesMax = 128
 
 function checkDeviceStatus(faults: Faults, device: DeviceStatus, given: ReadonlySet<string>): void {
   const { driver, pool, device: name = '', conditions = [], data, networkData } = device
-  checkDriverName(faults, 'driver', driver)
+  checkDriver(faults, 'driver', driver)
   checkPoolName(faults, 'pool', pool)
   faults.match('device', name, dns1123LabelFaults)
-  if (!given.has(idOf(device))) faults.invalid('', idOf(device), 'must be an allocated device in the claim')
+  checkShareId(faults, device.shareID)
+  if (!given.has(idOf(device))) faults.invalid('', shownId(faults, device), 'must be an allocated device in the claim')
   if (conditions.length > deviceConditionsMax) faults.tooMany('conditions', conditions.length, deviceConditionsMax)
   checkConditions(faults, conditions)
   if (data !== undefined && data !== null) checkRawObject(faults, 'data', data)
@@ -150,14 +181,16 @@ function checkDeviceStatus(faults: Faults, device: DeviceStatus, given: Readonly
   checkSet(faults, 'networkData.ips', ips, deviceAddressesMax, checkInterfaceAddress, address => address)
 }
 
-function validateStatus({ metadata, spec, status = {} }: ResourceClaim, old: ResourceClaim): readonly FieldError[] {
-  const faults = new Faults('status')
+function validateStatus({ metadata, spec, status = {} }: ResourceClaim, old: ResourceClaim, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('status', gates)
   const { reservedFor = [], allocation, devices } = status
   const known = requestNames(spec.devices ?? {})
   checkSet(faults, 'reservedFor', reservedFor, consumersMax, checkConsumer, ({ uid = '' }) => uid, 'uid')
   const given = devicesOf(status)
   const checkStatus = (_faults: Faults, device: DeviceStatus): void => checkDeviceStatus(faults, device, given)
-  checkSet(faults, 'devices', devices, Number.POSITIVE_INFINITY, checkStatus, idOf, 'deviceID')
+  checkSet(faults, 'devices', devices, Number.POSITIVE_INFINITY, checkStatus, idOf, 'deviceID', one =>
+    isDeclarative(faults) ? inGoOrder(one) : shownId(faults, one)
+  )
   if (reservedFor.length > 0 && allocation === undefined) {
     faults.forbidden('reservedFor', 'may not be specified when `allocated` is not set')
   } else if (metadata.deletionTimestamp !== undefined) {
@@ -168,7 +201,10 @@ function validateStatus({ metadata, spec, status = {} }: ResourceClaim, old: Res
   }
   const oldAllocation = old.status?.allocation
   if (oldAllocation === undefined) faults.within('allocation', allocation, checkAllocation, known)
-  else if (allocation !== undefined) checkImmutable(faults, 'allocation', allocation, oldAllocation)
+  else if (allocation !== undefined && !semanticEqual(allocation, oldAllocation)) {
+    if (isDeclarative(faults)) faults.invalid('allocation', null, 'field cannot be modified once set')
+    else checkImmutable(faults, 'allocation', allocation, oldAllocation)
+  }
   return faults.errors
 }
 
@@ -179,15 +215,19 @@ function checkConsumer(faults: Faults, { resource, name, uid }: Consumer): void 
 }
 
 function checkAllocation(faults: Faults, { devices = {}, nodeSelector }: DeviceAllocation, known: ReadonlySet<string>): void {
-  checkList(faults, 'devices.results', devices.results, listMax, (_faults, { request = '', driver, pool, device = '' }) => {
-    checkReference(faults, 'request', request, known)
-    checkDriverName(faults, 'driver', driver)
-    checkPoolName(faults, 'pool', pool)
-    faults.match('device', device, dns1123LabelFaults)
+  checkList(faults, 'devices.results', devices.results, listMax, (_faults, result) => {
+    checkReference(faults, 'request', result.request ?? '', known)
+    checkDriver(faults, 'driver', result.driver, isDeclarative(faults))
+    checkPoolName(faults, 'pool', result.pool, isDeclarative(faults))
+    faults.match('device', result.device ?? '', dns1123LabelFaults)
+    checkBindingConditions(faults, result)
+    if (faults.gates.has('DRADeclarativeValidation')) faults.each('tolerations', result.tolerations, checkToleration)
+    checkShareId(faults, result.shareID)
   })
   checkList(faults, 'devices.config', devices.config, 2 * listMax, (_faults, config) => {
     faults.oneOf('source', config.source, ['FromClaim', 'FromClass'])
-    faults.each('requests', config.requests, (_inner, name) => checkReference(faults, '', name, known))
+    if (isRevised(faults)) checkReferences(faults, config.requests, known)
+    else faults.each('requests', config.requests, (_inner, name) => checkReference(faults, '', name, known))
     checkConfiguration(faults, config)
   })
   faults.within('nodeSelector', nodeSelector, checkNodeSelector)

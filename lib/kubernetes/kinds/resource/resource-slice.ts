@@ -10,16 +10,27 @@ import {
   dns1123LabelFaults,
   dns1123SubdomainFaults,
   type FieldError,
-  type Json,
+  field,
+  formatTime,
   nameColumn
 } from '../../object/index.js'
 import { checkNodeSelector } from '../core/pod-rules/scheduling.js'
-import { checkDriverName } from '../core/pod-rules/volume-sources.js'
 import { defineKind, specChanged } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
-import { checkSet } from './device-claim.js'
+import { checkList, checkSet } from './device-claim.js'
+import {
+  type BindingConditions,
+  type Counters,
+  checkBindingConditions,
+  checkCounterSets,
+  checkRequestPolicy,
+  checkTaint,
+  type DeviceTaint,
+  type RequestPolicy
+} from './device-features.js'
+import { checkDriver, isDeclarative, isRevised } from './formats.js'
 import { checkPoolName } from './pool-name.js'
 import { checkQualifiedName } from './qualified-name.js'
 
@@ -27,19 +38,29 @@ export interface ResourceSlice extends ApiObject {
   spec: ResourceSliceSpec
 }
 
-interface ResourceSliceSpec {
+/** Which nodes reach the devices of a slice, or one device. */
+export interface DevicePlace {
   allNodes?: boolean
-  devices?: Device[]
-  driver?: string
   nodeName?: string
   nodeSelector?: Parameters<typeof checkNodeSelector>[1]
-  pool?: { generation?: number; name?: string; resourceSliceCount?: number }
 }
 
-export interface Device {
+interface ResourceSliceSpec extends DevicePlace {
+  devices?: Device[]
+  driver?: string
+  perDeviceNodeSelection?: boolean
+  pool?: { generation?: number; name?: string; resourceSliceCount?: number }
+  sharedCounters?: { counters?: Counters; name?: string }[]
+}
+
+export interface Device extends DevicePlace, BindingConditions {
+  allowMultipleAllocations?: boolean
   attributes?: Record<string, DeviceAttribute>
-  capacity?: Record<string, { requestPolicy?: Json; value?: string }>
+  bindsToNode?: boolean
+  capacity?: Record<string, { requestPolicy?: RequestPolicy; value?: string }>
+  consumesCounters?: { counterSet?: string; counters?: Counters }[]
   name?: string
+  taints?: DeviceTaint[]
 }
 
 interface DeviceAttribute {
@@ -56,13 +77,17 @@ export const resourceSliceKind: Kind<ResourceSlice> = defineKind<ResourceSlice>(
     slice.spec ??= {}
     if (slice.spec.pool !== undefined) slice.spec.pool.generation ??= 0
   },
+  stamp: ({ spec }, nowMs) => {
+    for (const { taints = [] } of spec.devices ?? []) for (const taint of taints) taint.timeAdded ??= formatTime(nowMs)
+  },
   generationChanged: specChanged,
-  validate: ({ spec }) => {
-    const faults = new Faults('spec')
-    checkDriverName(faults, 'driver', spec.driver)
+  validate: ({ spec }, gates) => {
+    const faults = new Faults('spec', gates)
+    checkDriver(faults, 'driver', spec.driver)
     checkPool(faults, spec.pool)
     checkPlace(faults, spec)
-    checkSet(faults, 'devices', spec.devices, devicesMax, checkDevice, ({ name = '' }) => name, 'name')
+    checkDevices(faults, spec)
+    checkCounterSets(faults, 'sharedCounters', spec.sharedCounters, counterSetsMax, 'name')
     return faults.errors
   },
   validateUpdate: ({ spec }, { spec: old }): readonly FieldError[] => {
@@ -72,6 +97,17 @@ export const resourceSliceKind: Kind<ResourceSlice> = defineKind<ResourceSlice>(
     checkImmutable(faults, 'nodeName', spec.nodeName, old.nodeName)
     return faults.errors
   },
+  warnings: ({ spec: { driver = '' } }, _old, gates) =>
+    gates?.has('DRARevisedStrategies') && driver !== driver.toLowerCase()
+      ? [`spec.driver: driver names should be lowercase; ${field.quote(driver)} contains uppercase characters`]
+      : [],
+  varies: gates =>
+    gates.has('ResourceSlicePoolSelector')
+      ? {
+          selectableFields: ['spec.driver', 'spec.nodeName', 'spec.pool.name'],
+          fields: slice => ({ ...resourceSliceKind.fields(slice), 'spec.pool.name': slice.spec.pool?.name ?? '' })
+        }
+      : {},
   selectableFields: ['spec.driver', 'spec.nodeName'],
   fieldRefusal: name => `field label not supported for resource.k8s.io/v1, Kind=ResourceSlice: ${name}`,
   fields: ({ spec }) => ({ 'spec.driver': spec.driver ?? '', 'spec.nodeName': spec.nodeName ?? '' }),
@@ -92,7 +128,12 @@ export const resourceSliceKind: Kind<ResourceSlice> = defineKind<ResourceSlice>(
 })
 
 const devicesMax = 128
+const advancedDevicesMax = 64 // If one has taints or consumes counters.
+const counterSetsMax = 8
+const consumptionsMax = 2
+const taintsMax = 16
 const propertiesMax = 32
+const attributeValuesMax = 48
 const attributeBytesMax = 64
 
 function checkPool(
@@ -104,9 +145,11 @@ function checkPool(
   if (generation < 0) faults.invalid('pool.generation', generation, 'must be greater than or equal to zero')
 }
 
-function checkPlace(faults: Faults, { nodeName, nodeSelector, allNodes }: ResourceSliceSpec): void {
+function checkPlace(faults: Faults, spec: ResourceSliceSpec, isOfDevice = false): void {
+  const { nodeName, nodeSelector } = spec
   const places: string[] = []
-  if (nodeName === '') faults.invalid('nodeName', nodeName, 'must be either unset or set to a non-empty string')
+  if (nodeName === '')
+    faults.invalid('nodeName', nodeName, isOfDevice ? 'must not be empty' : 'must be either unset or set to a non-empty string')
   else if (nodeName !== undefined) {
     places.push('`nodeName`')
     faults.match('nodeName', nodeName, dns1123SubdomainFaults)
@@ -115,47 +158,88 @@ function checkPlace(faults: Faults, { nodeName, nodeSelector, allNodes }: Resour
     places.push('`nodeSelector`')
     faults.within('nodeSelector', nodeSelector, checkNodeSelector)
     const { nodeSelectorTerms: terms = [] } = nodeSelector
-    if (terms.length !== 1) faults.invalid('nodeSelector.nodeSelectorTerms', terms, 'must have exactly one node selector term')
+    if (terms.length !== 1 && !isOfDevice)
+      faults.invalid('nodeSelector.nodeSelectorTerms', terms, 'must have exactly one node selector term')
   }
-  if (allNodes === true) places.push('`allNodes`')
-  else if (allNodes === false) faults.invalid('allNodes', false, 'must be either unset or set to true')
-  const rule = 'exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required'
+  for (const flag of ['allNodes', 'perDeviceNodeSelection'] as const) {
+    if (spec[flag] === true) places.push(`\`${flag}\``)
+    else if (spec[flag] === false) faults.invalid(flag, false, 'must be either unset or set to true')
+  }
+  const rest = isOfDevice ? `or \`allNodes\` is required when ${perDevice}` : '`allNodes`, `perDeviceNodeSelection` is required'
+  const rule = `exactly one of \`nodeName\`, \`nodeSelector\`, ${rest}`
   if (places.length === 0) faults.required('', rule)
-  else if (places.length > 1) faults.invalid('', `{${places.join(', ')}}`, `${rule}, but multiple fields are set`)
+  else if (places.length > 1) faults.invalid('', `{${places.join(', ')}}`, isOfDevice ? rule : `${rule}, but multiple fields are set`)
 }
 
-function checkDevice(faults: Faults, { name = '', attributes = {}, capacity = {} }: Device): void {
-  faults.match('name', name, dns1123LabelFaults)
-  for (const [key, attribute] of Object.entries(attributes)) {
-    faults.enter('attributes')
-    checkQualifiedName(faults, `[${key}]`, key)
-    faults.within(`[${key}]`, attribute, checkAttribute)
-    faults.leave()
+const perDevice = '`perDeviceNodeSelection` is set to true in the ResourceSlice spec'
+
+function checkDevices(faults: Faults, { devices, sharedCounters, perDeviceNodeSelection }: ResourceSliceSpec): void {
+  if (devices !== undefined && sharedCounters !== undefined) faults.invalid('', '', 'only one of `sharedCounters` or `devices` is allowed')
+  const isAdvanced = devices?.some(({ taints, consumesCounters }) => taints?.length || consumesCounters?.length)
+  const nameOf = ({ name = '' }: Device): string => name
+  const check = (_faults: Faults, device: Device): void => {
+    faults.match('name', nameOf(device), dns1123LabelFaults)
+    checkProperties(faults, device)
+    checkList(faults, 'taints', device.taints, taintsMax, checkTaint)
+    checkCounterSets(faults, 'consumesCounters', device.consumesCounters, consumptionsMax, 'counterSet')
+    if (perDeviceNodeSelection === true) checkPlace(faults, device, true)
+    else if ((device.nodeName ?? device.nodeSelector ?? device.allNodes) !== undefined)
+      faults.invalid('', null, `\`nodeName\`, \`nodeSelector\` and \`allNodes\` can only be set if ${perDevice}`)
+    checkBindingConditions(faults, device)
   }
-  for (const key in capacity) checkQualifiedName(faults, `capacity[${key}]`, key)
-  const count = Object.keys(attributes).length + Object.keys(capacity).length
+  checkSet(faults, 'devices', devices, isAdvanced ? advancedDevicesMax : devicesMax, check, nameOf, 'name', nameOf)
+}
+
+function checkProperties(faults: Faults, { attributes = {}, capacity = {}, allowMultipleAllocations }: Device): void {
+  const isAtMap = faults.gates.has('DRARevisedAttributes')
+  for (const [key, attribute] of Object.entries(attributes)) {
+    checkQualifiedName(faults, isAtMap ? 'attributes' : `attributes[${key}]`, key)
+    faults.within(`attributes[${key}]`, attribute, checkAttribute)
+  }
+  for (const [key, { requestPolicy, value = '0' }] of Object.entries(capacity)) {
+    checkQualifiedName(faults, isAtMap ? 'capacity' : `capacity[${key}]`, key)
+    const at = `capacity[${key}].requestPolicy`
+    if (allowMultipleAllocations === true) faults.within(at, requestPolicy, checkRequestPolicy, value)
+    else if (requestPolicy !== undefined) faults.forbidden(at, 'allowMultipleAllocations must be true')
+  }
+  const values = Object.keys(attributes).length
+  const count = values + Object.keys(capacity).length
   if (count > propertiesMax) faults.invalid('', count, `the total number of attributes and capacities must not exceed ${propertiesMax}`)
+  if (isAtMap && values > attributeValuesMax)
+    faults.invalid('', values, `the total number of attribute values must not exceed ${attributeValuesMax}`)
 }
 
 const semanticVersion =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(?:-(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(?:\.(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*)?(?:\+[0-9a-zA-Z-]+(?:\.[0-9a-zA-Z-]+)*)?$/
 
 // Upstream shows its internal type, whose fields are named in Go's way.
-const shownAttribute = ({ int, bool, string, version }: DeviceAttribute): object => ({
+const shownAttribute = ({ int, bool, string, version }: DeviceAttribute, { gates }: Faults): object => ({
   IntValue: int ?? null,
   BoolValue: bool ?? null,
   StringValue: string ?? null,
-  VersionValue: version ?? null
+  VersionValue: version ?? null,
+  ...(gates.has('DRARevisedAttributes') && { IntValues: null, BoolValues: null, StringValues: null, VersionValues: null })
 })
 
 function checkAttribute(faults: Faults, attribute: DeviceAttribute): void {
   const { string, version } = attribute
   if (string !== undefined && byteLength(string) > attributeBytesMax) faults.tooLong('string', attributeBytesMax)
   if (version !== undefined) {
-    if (byteLength(version) > attributeBytesMax) faults.tooLong('version', attributeBytesMax)
-    else if (!semanticVersion.test(version)) faults.invalid('version', version, 'must be a string compatible with semver.org spec 2.0.0')
+    const isLong = byteLength(version) > attributeBytesMax
+    // The expression is too slow for text of any length.
+    if (isLong ? isRevised(faults) && !version.includes('.') : !semanticVersion.test(version))
+      faults.invalid('version', version, 'must be a string compatible with semver.org spec 2.0.0')
+    if (isLong) faults.tooLong('version', attributeBytesMax)
   }
   const count = Object.keys(attribute).length
-  if (count === 0) faults.required('', 'exactly one value must be specified')
-  else if (count > 1) faults.invalid('', shownAttribute(attribute), 'exactly one value must be specified')
+  if (count === 1) return
+  const rule = 'exactly one value must be specified'
+  if (isDeclarative(faults)) {
+    const given = count === 0 ? '' : `{${valueFields.filter(name => name in attribute).join(', ')}}`
+    faults.invalid('', given, `must specify ${count === 0 ? '' : 'exactly '}one of: \`${valueFields.join('`, `')}\``)
+  } else if (count > 1) faults.invalid('', shownAttribute(attribute, faults), rule)
+  else if (isRevised(faults)) faults.invalid('', '', rule)
+  else faults.required('', rule)
 }
+
+const valueFields = ['int', 'bool', 'string', 'version', 'ints', 'bools', 'strings', 'versions']

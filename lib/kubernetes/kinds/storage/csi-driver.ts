@@ -16,6 +16,7 @@ export interface CSIDriverSpec {
   fsGroupPolicy?: string // File, None, ReadWriteOnceWithFSType
   nodeAllocatableUpdatePeriodSeconds?: number
   podInfoOnMount?: boolean
+  preventPodSchedulingIfMissing?: boolean
   requiresRepublish?: boolean
   seLinuxMount?: boolean
   storageCapacity?: boolean

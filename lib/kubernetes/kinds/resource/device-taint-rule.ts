@@ -1,0 +1,66 @@
+// DeviceTaintRule: a taint on the devices that it selects, as if their driver had published it.
+
+import { names } from '../../names/index.js'
+import { type ApiObject, age, ageColumn, type Condition, column, dns1123LabelFaults, formatTime, nameColumn } from '../../object/index.js'
+import { checkConditions } from '../conditions.js'
+import { defineKind, keepAllBeside, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
+import { Faults } from '../faults.js'
+import type { Kind } from '../kind.js'
+import { checkTaint, type DeviceTaint } from './device-features.js'
+import { checkDriver } from './formats.js'
+import { checkPoolName } from './pool-name.js'
+
+export interface DeviceTaintRule extends ApiObject {
+  /** Without a selector it taints no device, and with an empty one all. */
+  spec: { deviceSelector?: { device?: string; driver?: string; pool?: string }; taint: DeviceTaint }
+  status?: { conditions?: Condition[] }
+}
+
+const conditionsMax = 8
+
+export const deviceTaintRuleKind: Kind<DeviceTaintRule> = defineKind<DeviceTaintRule>({
+  ...names.deviceTaintRules,
+  gate: 'DRADeviceTaintRules',
+  subresources: [statusSubresource('DeviceTaintRule')],
+  allowUnconditionalUpdate: false,
+  defaults: rule => {
+    rule.spec ??= { taint: {} }
+    rule.spec.taint ??= {}
+  },
+  // Tolerations count from when the taint got its effect.
+  stamp: ({ spec: { taint } }, nowMs, old) => {
+    const isRenewed = old !== undefined && old.spec.taint.effect !== taint.effect && old.spec.taint.timeAdded === taint.timeAdded
+    if (isRenewed || taint.timeAdded === undefined) taint.timeAdded = formatTime(nowMs)
+  },
+  generationChanged: specChanged,
+  validate: ({ spec }, gates) => {
+    const faults = new Faults('spec', gates)
+    faults.within('deviceSelector', spec.deviceSelector, (_faults, { driver, pool, device }) => {
+      if (driver !== undefined) checkDriver(faults, 'driver', driver)
+      if (pool !== undefined) checkPoolName(faults, 'pool', pool)
+      if (device !== undefined) faults.match('device', device, dns1123LabelFaults)
+    })
+    faults.within('taint', spec.taint, checkTaint)
+    return faults.errors
+  },
+  prepareForStatusUpdate: keepAllBeside,
+  statusResets: nothingButStatus,
+  validateStatusUpdate: ({ status: { conditions = [] } = {} }, _old, gates) => {
+    const faults = new Faults('status', gates)
+    checkConditions(faults, conditions)
+    if (conditions.length > conditionsMax) faults.tooMany('conditions', conditions.length, conditionsMax)
+    return faults.errors
+  },
+  columns: [
+    nameColumn,
+    column('Key', 'The key of the taint.'),
+    column('Value', 'The value of the taint.'),
+    column('Effect', 'What happens to claims that do not tolerate it.'),
+    column('TimeAdded', 'How long it has had that effect.'),
+    ageColumn
+  ],
+  cells: ({ metadata, spec }, nowMs) => {
+    const { key = '', value = '', effect = '', timeAdded = '' } = spec.taint
+    return [metadata.name ?? '', key, value, effect, timeAdded && age(timeAdded, nowMs), age(metadata.creationTimestamp, nowMs)]
+  }
+})
