@@ -67,7 +67,10 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
     const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-controller-manager' })
     const selection = controllersOf(args.controllers ?? ['*'])
     const gates = gatesOf(args.options?.gates)
-    const selected = selection.ok ? selection.selected.filter(({ gate }) => gate === undefined || gates.has(gate)) : []
+    const isOpen = ({ gate }: Pick<ControllerDefinition, 'gate'>): boolean => gate === undefined || gates.has(gate)
+    const selected = (selection.ok ? selection.selected : [])
+      .filter(isOpen)
+      .map(one => (one.interests.every(isOpen) ? one : { ...one, interests: one.interests.filter(isOpen) }))
     const hasOwnNetwork = args.options?.isShared === true && args.options.fabric !== undefined
     const unelected = selected.filter(({ isOfProcess }) => hasOwnNetwork && isOfProcess === true)
     const elected = selected.filter(definition => !unelected.includes(definition))

@@ -157,7 +157,8 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     const client = new ApiClient(ctx as ClientContext, { apiservers: args.apiservers, fieldManager: 'kubelet' })
     const runtimes = runtimesOf(ctx, args, { state: () => state, changed: () => agent.changed() })
     const runtime = runtimes.usual
-    const plugins = pluginsOf(ctx, client, args, { changed: () => agent.changed(), pods: () => [...workers.values()].map(one => one.pod) })
+    const changes = { changed: (): void => agent.changed(), healthChanged: (): void => workers.deviceHealthChanged() }
+    const plugins = pluginsOf(ctx, client, args, { ...changes, pods: () => [...workers.values()].map(one => one.pod) })
     const host = { ...surroundingsOf(ctx, client, args), ...plugins, runtimes, facts }
     const { recorder } = host
     const pressure = new NodePressure()
@@ -302,10 +303,10 @@ function surroundingsOf(ctx: KubeletContext, client: ApiClient, args: KubeletArg
   }
 }
 
-type Kept = Pick<KubeletPluginsOptions, 'changed' | 'pods'>
+type Kept = Pick<KubeletPluginsOptions, 'changed' | 'healthChanged' | 'pods'>
 
 /** Undefined: it has no directory on the host. */
-function pluginsOf(ctx: KubeletContext, client: ApiClient, { root, node }: KubeletArgs, its: Kept): KubeletPlugins | undefined {
+function pluginsOf(ctx: KubeletContext, client: ApiClient, { root, node, gates }: KubeletArgs, its: Kept): KubeletPlugins | undefined {
   if (root === undefined) return undefined
   const ports = {
     local: ctx.port(localGrpcPort),
@@ -313,7 +314,7 @@ function pluginsOf(ctx: KubeletContext, client: ApiClient, { root, node }: Kubel
     folders: ctx.port(foldersPort),
     server: ctx.port(grpcPort)
   }
-  return new KubeletPlugins({ ctx: ctx as ClientContext, client, node, root, ...its, ...ports })
+  return new KubeletPlugins({ ctx: ctx as ClientContext, client, node, root, gates: gatesOf(gates), ...its, ...ports })
 }
 
 /** Takes over the containers that are there, then the pods. */

@@ -6,7 +6,7 @@
 
 import { socketsPort } from '../lib/io/sockets/index.js'
 import { ApiClient, type ApiRef, Elector, identityOf, isNotFound, Recorder, resources } from '../lib/kubernetes/client/index.js'
-import type { GateChoice } from '../lib/kubernetes/gates/index.js'
+import { type GateChoice, gatesOf } from '../lib/kubernetes/gates/index.js'
 import type { Pod } from '../lib/kubernetes/kinds/index.js'
 import { type Condition, setCondition } from '../lib/kubernetes/object/index.js'
 import {
@@ -83,7 +83,7 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
     const { profiles, backOff, election, extenders: configured } = settingsOf(args)
     const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-scheduler' })
     const hasExtenders = (pod: PodInfo): boolean => extenders.some(extender => extender.isInterested(pod))
-    const core = new Scheduler({ random: ctx.random, profiles, backOff, hasExtenders })
+    const core = new Scheduler({ random: ctx.random, profiles, backOff, hasExtenders, gates: gatesOf(args.gates) })
     const extenders: Extender[] = [
       ...(args.plugins ?? []).map(({ name }, at) => {
         const host = `${machineOf(ctx.self)}/scheduler-plugin-${at}` as string as Ref<PluginHostProtocol>
@@ -138,8 +138,8 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
   }
 }
 
-function settingsOf({ configuration = defaultConfiguration, plugins }: SchedulerArgs): SchedulerSettings {
-  const read = schedulerSettings(configuration, plugins)
+function settingsOf({ configuration = defaultConfiguration, plugins, gates }: SchedulerArgs): SchedulerSettings {
+  const read = schedulerSettings(configuration, plugins, gatesOf(gates))
   assert(read.ok, 'the configuration of the scheduler has faults', { faults: read.ok ? '' : read.faults.join('; ') })
   return read.settings
 }
@@ -172,8 +172,9 @@ function decide(ctx: SchedulerContext, state: SchedulerState): void {
 function carryOut(ctx: SchedulerContext, state: SchedulerState, decision: Decision): void {
   switch (decision.kind) {
     case 'bind':
-      // Volumes that somebody has yet to make may take minutes: they hold up nobody else's writes.
-      if (decision.volumes !== undefined) return void ctx.run(bindPrepared(ctx, state, decision))
+      // Volumes and devices that somebody has yet to prepare may take minutes: they hold up nobody else's writes.
+      if (decision.volumes !== undefined || decision.devices?.timeoutMs !== undefined)
+        return void ctx.run(bindPrepared(ctx, state, decision))
       return write(ctx, state, decision.devices === undefined ? bind(ctx, state, decision) : bindPrepared(ctx, state, decision))
     case 'failed':
       return write(ctx, state, tellFailed(ctx, state, decision.pod, decision.message))
@@ -211,7 +212,7 @@ function tellUnschedulable(ctx: SchedulerContext, state: SchedulerState, decisio
   recorderFor(state, pod.pod).event(pod.pod, 'Warning', 'FailedScheduling', message)
   const status = statusPatch(ctx, state, decision)
   if (status !== undefined) write(ctx, state, patchStatus(ctx, state, pod, status))
-  if (idleClaim !== undefined) write(ctx, state, deallocate(ctx, state.client, idleClaim))
+  if (idleClaim !== undefined) write(ctx, state, deallocate(ctx, state.client, idleClaim, decision.isLeftOver))
   for (const other of demoted) write(ctx, state, patchStatus(ctx, state, other, { nominatedNodeName: '' }))
   for (const victim of victims) write(ctx, state, evict(ctx, state, pod, victim, nominatedNodeName ?? ''))
 }
@@ -233,10 +234,13 @@ function* counted(state: SchedulerState, flow: Flow<void>): Flow<void> {
 
 function* bindPrepared(ctx: SchedulerContext, state: SchedulerState, decision: BindDecision): Flow<void> {
   const { scheduler: core, client } = state
-  const fault = yield* preBind(client, core.cluster, decision, () => ctx.nowMs)
+  const { pod, nodeName } = decision
+  // Autoscalers, and a scheduler that takes over, see where the pod is expected.
+  if (core.cluster.gates.has('NominatedNodeNameForExpectation')) yield* patchStatus(ctx, state, pod, { nominatedNodeName: nodeName })
+  const fault = yield* preBind({ ctx, client, cluster: core.cluster, recorder: recorderFor(state, pod.pod) }, decision)
   if (fault === undefined) return write(ctx, state, bind(ctx, state, decision))
-  core.bindFailed(decision.pod.uid, ctx.clusterMs)
-  yield* tellFailed(ctx, state, decision.pod, fault)
+  core.bindFailed(pod.uid, ctx.clusterMs)
+  yield* tellFailed(ctx, state, pod, fault)
 }
 
 function* bind(ctx: SchedulerContext, state: SchedulerState, { pod, nodeName }: BindDecision): Flow<void> {
@@ -276,7 +280,8 @@ function* tellFailed(ctx: SchedulerContext, state: SchedulerState, pod: PodInfo,
   ctx.log('binding failed', { pod: pod.key, message })
   recorderFor(state, pod.pod).event(pod.pod, 'Warning', 'FailedScheduling', message)
   const condition = unscheduled(ctx, pod.pod, 'SchedulerError', message)
-  if (condition !== undefined) yield* patchStatus(ctx, state, pod, { conditions: [condition] })
+  const cleared = state.scheduler.cluster.gates.has('NominatedNodeNameForExpectation') && { nominatedNodeName: '' }
+  if (condition || cleared) yield* patchStatus(ctx, state, pod, { ...(condition && { conditions: [condition] }), ...cleared })
 }
 
 /** Nobody knows whether the binding was made: its object says so. Until it can be read, the pod keeps its place. */

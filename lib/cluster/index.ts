@@ -26,7 +26,7 @@ export type { MembersParams, Replaced, ReplaceParams } from './control/store-mem
 export { type ClusterFacts, claimDataDir, holdDataDir, readFacts, resumeClusterMs, writeFacts } from './data-dir.js'
 export { type ClaimedPort, canListen, claimFreePort, claimPort, freePort } from './free-port.js'
 export { ClusterRuntime, type RosterModule, runClusterWorker } from './host.js'
-export { versionInEnvironment } from './kubernetes-version.js'
+export { versionInEnvironment, versionToStart } from './kubernetes-version.js'
 export { bundleOf, outerUrl, processUrl, rosterUrl, sharedBundles } from './modules.js'
 export { readKubeconfig, writeKubeconfig } from './pki/kubeconfig.js'
 export { certifyClient, certifyServer, ensurePki, type Pki } from './pki/pki.js'

@@ -140,7 +140,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: ['lib/runtime/trace', 'lib/kubernetes/network']
   },
   'lib/kubernetes/volumes': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
-  'lib/kubernetes/devices': { imports: ['lib/runtime/std', ...of('kubernetes', 'object cel')], types: ['lib/kubernetes/kinds'] },
+  'lib/kubernetes/devices': { imports: ['lib/runtime/std', ...of('kubernetes', 'gates object cel')], types: ['lib/kubernetes/kinds'] },
   'lib/kubernetes/network/ingress-router/node': { imports: [...realPorts, 'lib/kubernetes/network'], node: true },
   'lib/kubernetes/client': { imports: [...base, ...api] },
   'lib/kubernetes/apiserver': {

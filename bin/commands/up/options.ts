@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
-import type { ClusterOptions } from '../../../lib/cluster/index.js'
+import { type ClusterOptions, versionToStart } from '../../../lib/cluster/index.js'
 import type { KubernetesVersion, Switches } from '../../../lib/kubernetes/gates/index.js'
 import type { ProxyMode } from '../../../lib/kubernetes/proxy/index.js'
 import { nodesMax } from '../../../lib/plan/index.js'
@@ -68,7 +68,9 @@ export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptio
   const images = await moduleImages(options.image ?? [])
   const listedTokens = await tokensOf(options.tokenAuthFile)
   const settings = await settingsOf(flagsOf(options))
-  return { ...shapeOf(options), ...apiOf(options), images, listedTokens, settings, ...(await schedulerOf(options)) }
+  const given = { ...shapeOf(options), ...apiOf(options), images, listedTokens, settings }
+  const read = { ...given, kubernetesVersion: versionToStart(given) } // It decides what a scheduler's configuration may have.
+  return { ...read, ...(await schedulerOf(options, read)) }
 }
 
 /** Options for a component that does not run. */
@@ -91,9 +93,9 @@ function flagsOf(options: UpOptions): Readonly<Record<string, readonly string[]>
 }
 
 /** What reads it is loaded when there is something to read. */
-async function schedulerOf({ schedulerConfig: file, schedulerPlugin: modules = [] }: UpOptions) {
+async function schedulerOf({ schedulerConfig: file, schedulerPlugin: modules = [] }: UpOptions, read: ClusterOptions) {
   const plugins = modules.length === 0 ? [] : await (await import('./scheduler-plugins.js')).schedulerPlugins(modules)
-  const configuration = file === undefined ? undefined : (await import('./scheduler-file.js')).schedulerConfigurationOf(file, plugins)
+  const configuration = file === undefined ? undefined : (await import('./scheduler-file.js')).schedulerConfigurationOf(file, plugins, read)
   return { schedulerPlugins: plugins, schedulerConfiguration: configuration }
 }
 

@@ -1,14 +1,15 @@
 // SchedulerFile: `--scheduler-config scheduler.yaml`: a KubeSchedulerConfiguration, read and checked before anything starts.
 
 import * as path from 'node:path'
+import { type GateChoice, gatesOf } from '../../../lib/kubernetes/gates/index.js'
 import { schedulerSettings, type UserPlugin } from '../../../lib/kubernetes/scheduler/index.js'
 import { textOf } from '../../settings/file-text.js'
 import { faulty, plainOf } from '../../settings/plain.js'
 
 /** As plain data. Throws an Error that says what is wrong, and where. */
-export function schedulerConfigurationOf(file: string, plugins: readonly UserPlugin[]): unknown {
+export function schedulerConfigurationOf(file: string, plugins: readonly UserPlugin[], choice?: GateChoice): unknown {
   const value = withFiles(plainOf('scheduler-config', file), path.dirname(file))
-  const read = schedulerSettings(value, plugins)
+  const read = schedulerSettings(value, plugins, gatesOf(choice))
   if (!read.ok) throw faulty('scheduler-config', file, read.faults)
   return value
 }

@@ -3,6 +3,7 @@
 import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
 import type { ClusterOptions } from '../../../lib/cluster/index.js'
+import { gatesOf } from '../../../lib/kubernetes/gates/index.js'
 import { type ClusterShape, defaultShape } from '../../../lib/plan/index.js'
 import { getOwn } from '../../../lib/runtime/std/index.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
@@ -48,16 +49,16 @@ export async function readStartOptions({ flags = [], images = [], ...options }: 
   ]
   const { podDelayMs = 0 } = options
   if (!(Number.isFinite(podDelayMs) && podDelayMs >= 0)) throw new Error(`podDelayMs is a number of milliseconds, not ${podDelayMs}`)
-  if (options.schedulerConfiguration !== undefined) await judgeScheduler(options)
   const read = await clusterOptionsOf(parse(words))
+  if (options.schedulerConfiguration !== undefined) await judgeScheduler(options, read)
   if (read.schedulers === 0 && (options.schedulerConfiguration !== undefined || (options.schedulerPlugins ?? []).length > 0))
     throw new Error('schedulerConfiguration and schedulerPlugins are for kabuki’s scheduler, and schedulers: 0 starts none')
   return { ...read, ...passedOn }
 }
 
-async function judgeScheduler({ schedulerConfiguration, schedulerPlugins = [] }: StartOptions): Promise<void> {
+async function judgeScheduler({ schedulerConfiguration, schedulerPlugins = [] }: StartOptions, cluster: ClusterOptions): Promise<void> {
   const { schedulerSettings } = await import('../../../lib/kubernetes/scheduler/index.js')
-  const read = schedulerSettings(schedulerConfiguration, schedulerPlugins)
+  const read = schedulerSettings(schedulerConfiguration, schedulerPlugins, gatesOf(cluster))
   if (!read.ok) throw new Error(`schedulerConfiguration: ${read.faults.join('; ')}`)
 }
 

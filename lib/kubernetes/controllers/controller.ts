@@ -56,6 +56,8 @@ export interface ControllerDefinition {
 export interface Interest {
   /** `discovered`: of every kind the API serves that can be deleted, objects that name an owner, have a finalizer, or are being deleted. */
   readonly resource: Resource | 'discovered'
+  /** Only clusters with this feature serve the kind. */
+  readonly gate?: Feature
   /** Says by an object's metadata whether the controller is needed; by default any object is enough. The flags name the watch event. */
   readonly wants?: (object: ApiObject, deleted: boolean, updated: boolean) => boolean
   /** Only objects that exist when the manager begins to lead count. Later ones come with an object of another of its interests. */

@@ -15,6 +15,7 @@ import { deploymentController } from './deployment/deployment.js'
 import { disruptionController } from './disruption/disruption.js'
 import { nodeDevicesController } from './dra/node-devices.js'
 import { resourceClaimController } from './dra/resource-claim.js'
+import { deviceTaintEvictionController } from './dra/taint-eviction.js'
 import { endpointMirrorController } from './endpoints/endpoint-mirror.js'
 import { endpointSliceController } from './endpoints/endpoint-slice.js'
 import { garbageCollector } from './garbage-collector/garbage-collector.js'
@@ -77,6 +78,7 @@ export const controllers: readonly ControllerDefinition[] = [
   autoscalerController,
   resourceClaimController,
   nodeDevicesController,
+  deviceTaintEvictionController,
   cloudNodeController,
   volumeAttacher,
   storageProtectionController

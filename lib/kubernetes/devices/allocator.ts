@@ -1,22 +1,34 @@
 // Allocator: gives the claims of one pod devices that one node reaches, all or none (dynamic-resource-allocation, structured, allocator).
 //
-// Guarantee: a device is given once, unless it is asked for with adminAccess. The search ends: after `stepsMax` devices were tried, it has
+// Guarantee: a device is given once, unless it can be shared or is asked for with adminAccess. The search ends: after `stepsMax` devices were tried, it has
 // found nothing. Of several solutions it finds the first, in the order of pools, devices and alternatives.
 
 import { getOwn } from '../../runtime/std/index.js'
-import type { AllocatedDevice, DeviceAllocation, DeviceClass, DeviceRequest, ExactRequest, ResourceClaim } from '../kinds/index.js'
+import { defaultGates, type Gates } from '../gates/index.js'
+import type {
+  AllocatedDevice,
+  DeviceAllocation,
+  DeviceClass,
+  DeviceRequest,
+  DeviceTaintRule,
+  ExactRequest,
+  ResourceClaim
+} from '../kinds/index.js'
 import { semanticEqual } from '../object/index.js'
 import { AllocationFault } from './fault.js'
+import { type Amounts, consumptionOf, type InUse, Ledger } from './ledger.js'
 import type { Pool, PoolDevice } from './pools.js'
 import { configurationOf, selectorOf } from './result.js'
 import { isWanted } from './selectors.js'
+import { preventsAllocation, ruleSelects } from './taints.js'
 
-export interface Allocating {
+export interface Allocating extends InUse {
   readonly claims: readonly ResourceClaim[]
   readonly pools: readonly Pool[]
   readonly classes: ReadonlyMap<string, DeviceClass>
-  /** Ids of devices that others have. */
-  readonly taken: ReadonlySet<string>
+  readonly rules?: readonly DeviceTaintRule[]
+  readonly nodeName?: string
+  readonly gates?: Gates
 }
 
 /** An allocation for each claim, in their order; or none; or why it cannot be known. */
@@ -39,11 +51,14 @@ export interface Wanted {
 export interface Gift {
   readonly wanted: Wanted
   readonly from: PoolDevice
+  /** Undefined: it is the whole device. */
+  readonly share: Amounts | undefined
 }
 
-/** All devices of some requests have the same value of an attribute. */
+/** All devices of some requests have the same value of an attribute, or each has another. */
 interface Constraint {
   readonly attribute: string
+  readonly isDistinct: boolean
   readonly requests: readonly string[]
   readonly values: unknown[] // Of the devices given so far.
 }
@@ -63,17 +78,23 @@ class Allocator {
   readonly #requests: readonly (readonly Wanted[])[]
   readonly #constraints: readonly (readonly Constraint[])[]
   readonly #given: Gift[][]
+  readonly #gates: Gates
+  readonly #ledger: Ledger
+  readonly #offers = new Map<Wanted, Map<PoolDevice, Gift | undefined>>()
   #steps = 0
 
   constructor(allocating: Allocating) {
     const { claims, pools } = allocating
     this.#allocating = allocating
+    this.#gates = allocating.gates ?? defaultGates
+    this.#ledger = new Ledger(pools, allocating)
     this.#devices = pools.flatMap(({ devices, fault }) => (fault === undefined ? devices : []))
     this.#given = claims.map(() => [])
     this.#requests = claims.flatMap(({ spec }, claim) => (spec.devices?.requests ?? []).map(request => this.#waysOf(request, claim)))
     this.#constraints = claims.map(({ spec }) =>
-      (spec.devices?.constraints ?? []).map(({ matchAttribute = '', requests = [] }) => ({
-        attribute: matchAttribute,
+      (spec.devices?.constraints ?? []).map(({ matchAttribute, distinctAttribute = '', requests = [] }) => ({
+        attribute: matchAttribute ?? distinctAttribute,
+        isDistinct: matchAttribute === undefined,
         requests,
         values: []
       }))
@@ -83,15 +104,19 @@ class Allocator {
   allocate(): readonly DeviceAllocation[] | undefined {
     if (!this.#satisfy(0)) {
       const broken = this.#allocating.pools.find(({ fault }) => fault !== undefined)
-      if (broken !== undefined) throw new AllocationFault(`pool ${broken.name} is invalid: ${broken.fault}`)
+      if (broken !== undefined && !this.#gates.has('DRACompletePools'))
+        throw new AllocationFault(`pool ${broken.name} is invalid: ${broken.fault}`)
       return undefined
     }
     return this.#allocating.claims.map((claim, index) => {
       const gifts = this.#given[index] as readonly Gift[]
-      const config = configurationOf(claim, gifts)
-      const nodeSelector = selectorOf(gifts)
+      const config = configurationOf(claim, gifts, this.#gates.has('DRACompactConfiguration'))
+      const nodeSelector = selectorOf(gifts, this.#allocating.nodeName)
       return {
-        devices: { results: gifts.map(resultOf), ...(config.length > 0 && { config }) },
+        devices: {
+          results: gifts.map((gift, at) => resultOf(gift, shareIdOf(claim, at), this.#gates)),
+          ...(config.length > 0 && { config })
+        },
         ...(nodeSelector !== undefined && { nodeSelector })
       }
     })
@@ -106,6 +131,8 @@ class Allocator {
     const key = keyOf(this.#allocating.claims[claim] as ResourceClaim)
     const itsClass = this.#allocating.classes.get(request.deviceClassName ?? '')
     if (itsClass === undefined) throw new AllocationFault(`request ${name}: device class ${request.deviceClassName} does not exist`)
+    if (request.capacity !== undefined && !this.#gates.has('DRAConsumableCapacity'))
+      throw new AllocationFault(`claim ${key}, request ${name}: has capacity requests, but the DRAConsumableCapacity feature is disabled`)
     const base = { claim, name, request, class: itsClass }
     if (request.allocationMode !== 'All') return { ...base, count: request.count ?? 1, all: undefined }
     for (const { name: pool, isIncomplete, fault } of this.#allocating.pools) {
@@ -113,8 +140,36 @@ class Allocator {
       if (why !== undefined)
         throw new AllocationFault(`claim ${key}, request ${name}: asks for all devices, but resource pool ${pool} is currently ${why}`)
     }
-    const all = this.#devices.filter(device => isWanted(device, itsClass, request, key))
+    const all = this.#devices.filter(device => this.#suits(device, base))
     return { ...base, count: all.length, all }
+  }
+
+  #suits(from: PoolDevice, { claim, class: itsClass, request }: Pick<Wanted, 'claim' | 'class' | 'request'>): boolean {
+    const { device } = from
+    if (device.bindingConditions?.length && !this.#gates.has('DRADeviceBindingConditions')) return false
+    if (device.consumesCounters?.length && !this.#gates.has('DRAPartitionableDevices')) return false
+    if (!isWanted(from, itsClass, request, keyOf(this.#allocating.claims[claim] as ResourceClaim), this.#gates)) return false
+    return (request.capacity === undefined && !this.#isShared(from)) || consumptionOf(device, request) !== undefined
+  }
+
+  #isShared({ device }: PoolDevice): boolean {
+    return device.allowMultipleAllocations === true && this.#gates.has('DRAConsumableCapacity')
+  }
+
+  #isTainted({ driver, pool, device }: PoolDevice, { tolerations }: ExactRequest): boolean {
+    if (!this.#gates.has('DRADeviceTaints')) return false
+    const rules = (this.#allocating.rules ?? []).filter(rule => ruleSelects(rule, driver, pool, device.name))
+    return [...(device.taints ?? []), ...rules.map(({ spec }) => spec.taint)].some(taint => preventsAllocation(taint, tolerations))
+  }
+
+  /** What the request would get of the device, whatever else is given. The search asks again and again. */
+  #offer(from: PoolDevice, wanted: Wanted): Gift | undefined {
+    const offers = this.#offers.get(wanted) ?? new Map<PoolDevice, Gift | undefined>()
+    if (offers.has(from)) return offers.get(from)
+    const share = this.#isShared(from) ? consumptionOf(from.device, wanted.request) : undefined
+    const gift = this.#suits(from, wanted) && !this.#isTainted(from, wanted.request) ? { wanted, from, share } : undefined
+    this.#offers.set(wanted, offers.set(from, gift))
+    return gift
   }
 
   #satisfy(index: number): boolean {
@@ -129,27 +184,32 @@ class Allocator {
     const gifts = this.#given[wanted.claim] as Gift[]
     if (gifts.length + wanted.count - given > devicesMax) return false
     const { all = this.#devices } = wanted
-    const claim = this.#allocating.claims[wanted.claim] as ResourceClaim
     // Of all, none may be left out.
     const last = wanted.all === undefined ? all.length : from + 1
     for (let i = from; i < last; i++) {
       const device = all[i] as PoolDevice
       if (this.#isTaken(device, wanted)) continue
-      if (wanted.all === undefined && !isWanted(device, wanted.class, wanted.request, keyOf(claim))) continue
+      const gift = this.#offer(device, wanted)
+      if (gift === undefined) continue
       if (++this.#steps > stepsMax) return false
-      if (!this.#agree(device, wanted)) continue
-      gifts.push({ wanted, from: device })
-      if (this.#give(index, wanted, given + 1, i + 1)) return true
-      gifts.pop()
-      for (const { values } of this.#constraintsOf(wanted)) values.pop()
+      const giveBack = this.#ledger.take(device, gift.share)
+      if (giveBack !== undefined && this.#agree(device, wanted)) {
+        gifts.push(gift)
+        if (this.#give(index, wanted, given + 1, i + 1)) return true
+        gifts.pop()
+        for (const { values } of this.#constraintsOf(wanted)) values.pop()
+      }
+      giveBack?.()
     }
     return false
   }
 
-  #isTaken({ id }: PoolDevice, { claim, request }: Wanted): boolean {
-    const has = (gifts: readonly Gift[]): boolean => gifts.some(({ from }) => from.id === id)
+  #isTaken(device: PoolDevice, { claim, request }: Wanted): boolean {
+    const { id } = device
+    const { taken, shares } = this.#allocating
+    const has = (gifts: readonly Gift[]): boolean => gifts.some(({ from, share }) => from.id === id && share === undefined)
     if (request.adminAccess === true) return has(this.#given[claim] as readonly Gift[])
-    return this.#allocating.taken.has(id) || this.#given.some(has)
+    return taken.has(id) || this.#given.some(has) || (shares?.has(id) === true && !this.#isShared(device))
   }
 
   #constraintsOf({ claim, name }: Wanted): readonly Constraint[] {
@@ -164,7 +224,8 @@ class Allocator {
     const constraints = this.#constraintsOf(wanted)
     const values = constraints.map(({ attribute }) => attributeOf(device, attribute))
     const agrees = constraints.every(
-      ({ values: before }, i) => values[i] !== undefined && (before.length === 0 || semanticEqual(before[0], values[i]))
+      ({ values: before, isDistinct }, i) =>
+        values[i] !== undefined && (isDistinct ? before : before.slice(0, 1)).every(one => semanticEqual(one, values[i]) !== isDistinct)
     )
     if (agrees) for (const [i, constraint] of constraints.entries()) constraint.values.push(values[i])
     return agrees
@@ -179,10 +240,19 @@ function attributeOf({ device: { attributes = {} }, driver }: PoolDevice, name: 
   return getOwn(attributes, name) ?? (domain === driver ? getOwn(attributes, id) : undefined)
 }
 
-const resultOf = ({ wanted, from: { driver, pool, device } }: Gift): AllocatedDevice => ({
+/** A UUID that needs no chance: the claim's, whose last byte is the place of the result. */
+const shareIdOf = ({ metadata: { uid = '' } }: ResourceClaim, index: number): string =>
+  uid.slice(0, -2) + index.toString(16).padStart(2, '0')
+
+const resultOf = ({ wanted, share, from: { driver, pool, device } }: Gift, shareID: string, gates: Gates): AllocatedDevice => ({
   request: wanted.name,
   driver,
   pool,
   ...(device.name !== undefined && { device: device.name }),
-  ...(wanted.request.adminAccess === true && { adminAccess: true })
+  ...(wanted.request.adminAccess === true && { adminAccess: true }),
+  ...(wanted.request.tolerations && gates.has('DRARevisedStrategies') && { tolerations: wanted.request.tolerations }),
+  ...(device.bindingConditions && { bindingConditions: device.bindingConditions }),
+  ...(device.bindingFailureConditions && { bindingFailureConditions: device.bindingFailureConditions }),
+  ...(share && { shareID }),
+  ...(share && Object.keys(share).length > 0 && { consumedCapacity: share })
 })

@@ -1,14 +1,16 @@
 // DevicePools: the devices that there are, by the node that reaches them (dynamic-resource-allocation, structured, pools).
 //
-// Guarantee: of a pool, only the slices of its newest generation count. Pools come in the order of their names.
+// Guarantee: of a pool, only the slices of its newest generation count. Pools come in the order of their names, and those whose
+// devices have binding conditions last.
 
-import type { Device, ResourceSlice } from '../kinds/index.js'
+import { addTo, getOwn } from '../../runtime/std/index.js'
+import { defaultGates } from '../gates/index.js'
+import type { Counters, Device, DevicePlace, ResourceSlice } from '../kinds/index.js'
 
 /** What slices look at of a node. */
 export interface DeviceNode {
   readonly name: string
-  /** Whether a slice's own selector selects it. */
-  isSelected(slice: ResourceSlice): boolean
+  isSelected(selector: NonNullable<DevicePlace['nodeSelector']>): boolean
 }
 
 export interface PoolDevice {
@@ -22,6 +24,9 @@ export interface PoolDevice {
 export interface Pool {
   readonly name: string // driver/pool
   readonly devices: readonly PoolDevice[]
+  /** Also those that the node does not reach: they use the same counters. */
+  readonly all: readonly PoolDevice[]
+  readonly counterSets: ReadonlyMap<string, Counters>
   /** Some of its slices are not there yet. */
   readonly isIncomplete: boolean
   readonly fault: string | undefined
@@ -30,11 +35,13 @@ export interface Pool {
 export class DevicePools {
   readonly #slices = new Map<string, ResourceSlice>()
   readonly #ofNodes = new Map<string, Set<ResourceSlice>>()
+  readonly #ofPools = new Map<string, Set<ResourceSlice>>()
   readonly #shared = new Set<ResourceSlice>() // By several nodes.
 
   set(slice: ResourceSlice): void {
     this.delete(slice)
     this.#slices.set(slice.metadata.name ?? '', slice)
+    this.#ofPools.set(poolNameOf(slice), (this.#ofPools.get(poolNameOf(slice)) ?? new Set()).add(slice))
     const { nodeName = '' } = slice.spec
     if (nodeName === '') this.#shared.add(slice)
     else this.#ofNodes.set(nodeName, (this.#ofNodes.get(nodeName) ?? new Set()).add(slice))
@@ -45,40 +52,68 @@ export class DevicePools {
     if (known === undefined) return
     this.#slices.delete(metadata.name ?? '')
     this.#shared.delete(known)
+    const pool = this.#ofPools.get(poolNameOf(known))
+    if (pool?.delete(known) === true && pool.size === 0) this.#ofPools.delete(poolNameOf(known))
     const { nodeName = '' } = known.spec
     const own = this.#ofNodes.get(nodeName)
     if (own?.delete(known) === true && own.size === 0) this.#ofNodes.delete(nodeName)
   }
 
-  within(node: DeviceNode): readonly Pool[] {
-    const shared = [...this.#shared].filter(slice => slice.spec.allNodes === true || node.isSelected(slice))
-    const pools = new Map<string, ResourceSlice[]>()
-    for (const slice of [...(this.#ofNodes.get(node.name) ?? []), ...shared]) {
-      const name = `${slice.spec.driver}/${slice.spec.pool?.name}`
-      const known = pools.get(name) ?? []
-      const newer = generationOf(slice) - generationOf(known[0] ?? slice)
-      if (newer > 0 || known.length === 0) pools.set(name, [slice])
-      else if (newer === 0) known.push(slice)
-    }
-    return [...pools].sort(([a], [b]) => (a < b ? -1 : 1)).map(([name, slices]) => poolOf(name, slices))
+  /** The devices of the newest generation of a pool (`driver/pool`), or of all pools. */
+  published(pool?: string): PoolDevice[] {
+    return (pool === undefined ? [...this.#ofPools.keys()] : [pool]).flatMap(name => devicesIn(this.#newest(name)))
+  }
+
+  #newest(pool: string): ResourceSlice[] {
+    return newestOf([...(this.#ofPools.get(pool) ?? [])])
+  }
+
+  within(node: DeviceNode, gates = defaultGates): readonly Pool[] {
+    const reaches = ({ allNodes, nodeName, nodeSelector }: DevicePlace): boolean =>
+      allNodes === true || nodeName === node.name || (nodeSelector !== undefined && node.isSelected(nodeSelector))
+    const isPerDevice = ({ spec }: ResourceSlice): boolean => spec.perDeviceNodeSelection === true && gates.has('DRAPartitionableDevices')
+    const shared = [...this.#shared].filter(slice => (isPerDevice(slice) ? slice.spec.devices?.some(reaches) : reaches(slice.spec)))
+    const reached = new Map<string, ResourceSlice[]>()
+    for (const slice of [...(this.#ofNodes.get(node.name) ?? []), ...shared]) addTo(reached, poolNameOf(slice), slice)
+    const pools = [...reached].flatMap(([name, slices]): Pool[] => {
+      const own = newestOf(slices)
+      const whole = isComplete(own) || !gates.has('DRACompletePools') ? own : this.#newest(name)
+      if (!whole.includes(own[0] as ResourceSlice)) return [] // A newer generation is elsewhere.
+      const isIncomplete = !isComplete(whole)
+      const pool = isIncomplete && gates.has('DRACompletePools') ? poolOf([], []) : poolOf(own, whole)
+      return [{ ...pool, name, isIncomplete, devices: pool.devices.filter(({ slice, device }) => !isPerDevice(slice) || reaches(device)) }]
+    })
+    const waits = ({ devices }: Pool): number => Number(devices.some(({ device }) => device.bindingConditions !== undefined))
+    return pools.sort((a, b) => waits(a) - waits(b) || (a.name < b.name ? -1 : 1))
   }
 }
 
+const poolNameOf = ({ spec }: ResourceSlice): string => `${spec.driver}/${spec.pool?.name}`
 const generationOf = ({ spec }: ResourceSlice): number => spec.pool?.generation ?? 0
+const isComplete = (slices: readonly ResourceSlice[]): boolean => slices.length === slices[0]?.spec.pool?.resourceSliceCount
 
-function poolOf(name: string, slices: ResourceSlice[]): Pool {
-  const devices = slices
-    .sort((a, b) => ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1))
-    .flatMap(slice => {
-      const { driver = '', pool } = slice.spec
-      return (slice.spec.devices ?? []).map(device => ({ id: `${name}/${device.name}`, driver, pool: pool?.name ?? '', device, slice }))
-    })
+function newestOf(slices: readonly ResourceSlice[]): ResourceSlice[] {
+  const newest = slices.reduce((max, slice) => Math.max(max, generationOf(slice)), 0)
+  return slices.filter(slice => generationOf(slice) === newest).sort((a, b) => ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1))
+}
+
+const devicesIn = (slices: readonly ResourceSlice[]): PoolDevice[] =>
+  slices.flatMap(slice => {
+    const { driver = '', pool, devices = [] } = slice.spec
+    return devices.map(device => ({ id: `${poolNameOf(slice)}/${device.name}`, driver, pool: pool?.name ?? '', device, slice }))
+  })
+
+function poolOf(own: readonly ResourceSlice[], whole: readonly ResourceSlice[]): Omit<Pool, 'name' | 'isIncomplete'> {
+  const devices = devicesIn(own)
+  const all = own === whole ? devices : devicesIn(whole)
+  const sets = whole.flatMap(({ spec }) => spec.sharedCounters ?? [])
+  const counterSets = new Map(sets.map(({ name = '', counters = {} }) => [name, counters]))
+  const lacksCounter = ({ device: { consumesCounters = [] } }: PoolDevice): boolean =>
+    consumesCounters.some(({ counterSet = '', counters = {} }) =>
+      Object.keys(counters).some(name => getOwn(counterSets.get(counterSet), name) === undefined)
+    )
   const seen = new Set<string>()
   const twice = devices.find(({ id }) => seen.size === seen.add(id).size)
-  return {
-    name,
-    devices,
-    isIncomplete: slices.length !== slices[0]?.spec.pool?.resourceSliceCount,
-    fault: twice === undefined ? undefined : `duplicate device name ${twice.device.name}`
-  }
+  const ofCounters = counterSets.size < sets.length || all.some(lacksCounter) ? 'duplicate or missing counters' : undefined
+  return { devices, all, counterSets, fault: twice === undefined ? ofCounters : `duplicate device name ${twice.device.name}` }
 }

@@ -7,7 +7,7 @@ type Configuration = NonNullable<NonNullable<DeviceAllocation['devices']>['confi
 type NodeSelector = NonNullable<DeviceAllocation['nodeSelector']>
 
 /** First what the classes say, each once for all requests of it; then what the claim says. */
-export function configurationOf({ spec }: ResourceClaim, gifts: readonly Gift[]): Configuration[] {
+export function configurationOf({ spec }: ResourceClaim, gifts: readonly Gift[], isCompact: boolean): Configuration[] {
   const wanted = [...new Set(gifts.map(gift => gift.wanted))]
   const byClass = new Map<DeviceClass, string[]>()
   for (const one of wanted) byClass.set(one.class, [...(byClass.get(one.class) ?? []), one.name])
@@ -18,21 +18,25 @@ export function configurationOf({ spec }: ResourceClaim, gifts: readonly Gift[])
   const ofClaim = (spec.devices?.config ?? []).flatMap(config => {
     const { requests = [] } = config
     const times = requests.length === 0 ? 1 : wanted.filter(one => isAbout(requests, one)).length
-    return Array.from({ length: times }, () => ({ ...config, source: 'FromClaim' }))
+    return Array.from({ length: isCompact ? Math.min(1, times) : times }, () => ({ ...config, source: 'FromClaim' }))
   })
-  return [...ofClasses, ...ofClaim]
+  return [...ofClasses, ...ofClaim].map(config => {
+    const { requests = [], ...forAll } = config
+    return isCompact && wanted.every(one => isAbout(requests, one)) ? forAll : config
+  })
 }
 
 const baseOf = (name: string): string => name.split('/')[0] as string
 
 /** Undefined: every node does. */
-export function selectorOf(gifts: readonly Gift[]): NodeSelector | undefined {
-  const slices = gifts.map(({ from }) => from.slice.spec)
-  const nodeName = slices.find(slice => slice.nodeName !== undefined)?.nodeName
+export function selectorOf(gifts: readonly Gift[], chosenNode = ''): NodeSelector | undefined {
+  const places = gifts.map(({ from: { slice, device } }) => (slice.spec.perDeviceNodeSelection === true ? device : slice.spec))
+  const isBound = gifts.some(({ from }) => from.device.bindsToNode === true)
+  const nodeName = isBound ? chosenNode : places.find(place => place.nodeName !== undefined)?.nodeName
   if (nodeName !== undefined) {
     return { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [nodeName] }] }] }
   }
-  const terms = slices.flatMap(({ nodeSelector }) => nodeSelector?.nodeSelectorTerms ?? [])
+  const terms = places.flatMap(({ nodeSelector }) => nodeSelector?.nodeSelectorTerms ?? [])
   const unique = <T>(requirements: readonly T[]): T[] => [
     ...new Map(requirements.map(requirement => [JSON.stringify(requirement), requirement])).values()
   ]

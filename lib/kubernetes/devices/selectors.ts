@@ -1,25 +1,34 @@
 // Selectors: whether a device is one that a class and a request mean. What was found out of a device is kept as long as its slice is.
 
 import { type CompiledSelector, compileDeviceSelector } from '../cel/index.js'
+import type { Gates } from '../gates/index.js'
 import type { Device, DeviceClass, ExactRequest } from '../kinds/index.js'
 import { AllocationFault } from './fault.js'
 import type { PoolDevice } from './pools.js'
 
 const compiledMax = 1000 // Then all are forgotten.
+const keyHint = '. consider using CEL optional chaining (.? followed by orValue()) or guarding the check with has() for optional fields'
 
 const compiled = new Map<string, CompiledSelector | string>()
 const answers = new WeakMap<Device, Map<string, boolean | string>>()
 
 /** `claim`: who asks, for faults. */
-export function isWanted(device: PoolDevice, { metadata, spec }: DeviceClass, request: ExactRequest, claim: string): boolean {
-  return isSelected(device, spec.selectors, `class ${metadata.name}`) && isSelected(device, request.selectors, `claim ${claim}`)
+export function isWanted(device: PoolDevice, { metadata, spec }: DeviceClass, request: ExactRequest, claim: string, gates: Gates): boolean {
+  return (
+    isSelected(device, spec.selectors, `class ${metadata.name}`, gates) && isSelected(device, request.selectors, `claim ${claim}`, gates)
+  )
 }
 
-function isSelected({ device, driver }: PoolDevice, selectors: ExactRequest['selectors'] = [], who: string): boolean {
+/** A device that cannot be asked is not of the class. */
+export const isOfClass = ({ device, driver }: PoolDevice, { spec: { selectors = [] } }: DeviceClass): boolean =>
+  selectors.every(({ cel }) => ask(device, driver, cel?.expression ?? '') === true)
+
+function isSelected({ id, device, driver }: PoolDevice, selectors: ExactRequest['selectors'] = [], who: string, gates: Gates): boolean {
   return selectors.every(({ cel }, index) => {
     const answer = ask(device, driver, cel?.expression ?? '')
-    if (typeof answer === 'string') throw new AllocationFault(`${who}: selector #${index}: ${answer}`)
-    return answer
+    if (typeof answer !== 'string') return answer
+    if (!gates.has('DRASelectorHints')) throw new AllocationFault(`${who}: selector #${index}: ${answer}`)
+    throw new AllocationFault(`${who}: selector #${index} on device ${id}: ${answer}${answer.includes('no such key:') ? keyHint : ''}`)
   })
 }
 

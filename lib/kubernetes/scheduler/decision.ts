@@ -1,7 +1,7 @@
 // Decision: what becomes of a pod: a node, a reason, or a question to extenders.
 
 import type { ResourceClaim } from '../kinds/index.js'
-import type { DeviceChoice } from './dra/devices.js'
+import type { DeviceBinding } from './dra/device-binder.js'
 import type { Diagnosis } from './framework/diagnosis.js'
 import type { NodeInfo } from './framework/node-info.js'
 import type { PodInfo } from './framework/pod-info.js'
@@ -17,7 +17,7 @@ export interface BindDecision {
   readonly visited: number // Nodes looked at: what the decision cost.
   /** To be written before the pod is bound. */
   readonly volumes?: VolumeChoice
-  readonly devices?: DeviceChoice
+  readonly devices?: DeviceBinding
 }
 
 /** Nobody can say whether a node fits: the pod is tried again. */
@@ -63,5 +63,7 @@ export interface UnschedulableDecision {
   readonly demoted: readonly PodInfo[]
   /** Has devices where the pod cannot go: it is to give them back. */
   readonly idleClaim?: ResourceClaim | undefined
+  /** That claim was made for its extended resources: it is to be deleted. */
+  readonly isLeftOver?: true
   readonly visited: number
 }

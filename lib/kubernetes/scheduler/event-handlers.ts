@@ -1,7 +1,8 @@
 // Event handlers: the kinds of object that a scheduler learns from, and what each tells it. A new one is one entry.
 
 import { type Resource, resources } from '../client/index.js'
-import type { Pod } from '../kinds/index.js'
+import type { Gates } from '../gates/index.js'
+import type { Container, Pod } from '../kinds/index.js'
 import { type ApiObject, objectKey } from '../object/index.js'
 import type { Scheduler } from './scheduler.js'
 
@@ -9,7 +10,7 @@ export interface EventHandler<T extends ApiObject = ApiObject> {
   readonly resource: Resource<T>
   readonly metadataOnly?: true
   /** Few pods need it: it is followed from the first on that does. */
-  readonly neededBy?: (pod: Pod) => boolean
+  readonly neededBy?: (pod: Pod, gates: Gates) => boolean
   /** It is there, or has changed. */
   readonly set: (core: Scheduler, object: T, nowMs: number) => void
   readonly delete: (core: Scheduler, object: T, nowMs: number) => void
@@ -30,7 +31,17 @@ const ofDevices =
     core.happened({ type: 'devicesUpdated' }, nowMs)
   }
 
-const hasDeviceClaims = ({ spec }: Pod): boolean => (spec.resourceClaims?.length ?? 0) > 0
+function hasExtendedResource({ resources: its }: Container): boolean {
+  for (const name in its?.requests) if (name.includes('/')) return true
+  return false
+}
+
+function hasDeviceClaims({ spec }: Pod, gates: Gates): boolean {
+  if (spec.resourceClaims?.length) return true
+  if (spec.nodeName || !gates.has('DRAExtendedResource')) return false
+  return spec.containers.some(hasExtendedResource) || spec.initContainers?.some(hasExtendedResource) === true
+}
+
 const hasVolumeClaims = ({ spec }: Pod): boolean =>
   spec.volumes?.some(volume => (volume.persistentVolumeClaim ?? volume.ephemeral) !== undefined) === true
 
@@ -127,9 +138,19 @@ export const eventHandlers: readonly EventHandler[] = [
     delete: ({ cluster }, { metadata }) => void cluster.devices.classes.delete(metadata.name ?? '')
   }),
   handler({
+    resource: resources.deviceTaintRules,
+    neededBy: (pod, gates) => gates.has('DRADeviceTaintRules') && hasDeviceClaims(pod, gates),
+    set: ofDevices(({ cluster }, rule) => cluster.devices.rules.set(rule.metadata.name ?? '', rule)),
+    delete: ofDevices(({ cluster }, rule) => cluster.devices.rules.delete(rule.metadata.name ?? ''))
+  }),
+  handler({
     resource: resources.resourceSlices,
     neededBy: hasDeviceClaims,
     set: ofDevices(({ cluster }, slice) => cluster.devices.setSlice(slice)),
-    delete: ({ cluster }, slice) => cluster.devices.deleteSlice(slice)
+    delete: (core, slice, nowMs) => {
+      core.cluster.devices.deleteSlice(slice)
+      // Its pool may have had one too many.
+      if (core.cluster.gates.has('DRACompletePools')) core.happened({ type: 'devicesUpdated' }, nowMs)
+    }
   })
 ]

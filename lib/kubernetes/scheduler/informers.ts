@@ -63,7 +63,7 @@ export class SchedulerInformers {
   }
 
   #extend(pod: Pod): void {
-    const needed = this.#left.filter(({ neededBy }) => neededBy?.(pod) === true)
+    const needed = this.#left.filter(({ neededBy }) => neededBy?.(pod, this.#core.cluster.gates) === true)
     if (needed.length === 0) return
     this.#left = this.#left.filter(handler => !needed.includes(handler))
     for (const handler of needed) this.#follow(handler)

@@ -5,12 +5,14 @@
 // It says nothing about leadership: who asks must lead.
 
 import type { Random } from '../../runtime/std/index.js'
-import type { Node, Pod, ResourceClaim } from '../kinds/index.js'
+import type { Gates } from '../gates/index.js'
+import type { Node, Pod } from '../kinds/index.js'
 import { Batches } from './batches.js'
 import { Cluster } from './cache/cluster.js'
 import { defaultProfile, defaultSchedulerName, type Profile } from './config/profile.js'
 import type { BindDecision, Decision, FailedDecision, NodesQuestion, UnschedulableDecision, VictimsQuestion } from './decision.js'
-import { type DeviceChoice, isAllReserved, notThere } from './dra/devices.js'
+import { claimToFree, promiseDevices } from './device-decisions.js'
+import { defaultBindingTimeoutMs } from './dra/binding-conditions.js'
 import type { ExtenderResult } from './extenders/extender.js'
 import { type Diagnosis, fitError, noNodes } from './framework/diagnosis.js'
 import type { NodeFacts, NodeInfo } from './framework/node-info.js'
@@ -26,6 +28,7 @@ export interface SchedulerOptions {
   /** Whose pods it decides on, and how; default: those of the default scheduler. */
   readonly profiles?: readonly Profile[]
   readonly backOff?: BackOff
+  readonly gates?: Gates
   /** Whether somebody outside has a say in where a pod goes; default: nobody. */
   readonly hasExtenders?: (pod: PodInfo) => boolean
 }
@@ -38,7 +41,7 @@ interface Kept {
 }
 
 export class Scheduler {
-  readonly cluster = new Cluster()
+  readonly cluster: Cluster
   readonly queue: SchedulingQueue
   readonly #random: Random
   readonly #hasExtenders: (pod: PodInfo) => boolean
@@ -48,7 +51,8 @@ export class Scheduler {
   #news: ClusterEvent[] = [] // Since the first of them was asked.
   #start = 0
 
-  constructor({ random, profiles = [defaultProfile], backOff, hasExtenders = () => false }: SchedulerOptions) {
+  constructor({ random, profiles = [defaultProfile], backOff, gates, hasExtenders = () => false }: SchedulerOptions) {
+    this.cluster = new Cluster(gates)
     this.#random = random
     this.#hasExtenders = hasExtenders
     this.#profiles = new Map(
@@ -68,7 +72,8 @@ export class Scheduler {
     // Upstream would ask again and again here; only a node can help.
     if (nodesTotal === 0) return this.#unschedulable(pod, noNodes, new Set(), nowMs)
     const { plugins, percentageOfNodesToScore } = (this.#keptFor(pod.pod) as Kept).profile
-    const batch = this.#batches.next(pod)
+    // What a node has of a DeviceClass changes while the node does not.
+    const batch = cluster.devices.classesFor(pod).length > 0 ? 0 : this.#batches.next(pod)
     return this.#try(pod, nowMs, () => {
       const { visited, nodes, diagnosis } = findNodes(pod, cluster, { plugins, percentageOfNodesToScore, start: this.#start, batch })
       this.#start = (this.#start + visited) % nodesTotal
@@ -83,6 +88,7 @@ export class Scheduler {
   }
 
   #try(pod: PodInfo, nowMs: number, decide: () => Decision): Decision {
+    if (pod.pod.spec.resourceClaims !== undefined) this.cluster.devices.overdueMs = nowMs - this.#bindingTimeoutMs(pod)
     try {
       return decide()
     } catch (error) {
@@ -149,7 +155,7 @@ export class Scheduler {
   #bind(pod: PodInfo, node: NodeInfo, visited: number, nowMs: number): BindDecision {
     // What it is promised is chosen before it counts as being there.
     const volumes = pod.claims.length === 0 ? undefined : this.#promiseVolumes(pod, node.facts)
-    const devices = pod.pod.spec.resourceClaims === undefined ? undefined : this.#promiseDevices(pod, node.facts)
+    const devices = promiseDevices(this.cluster, pod, node.facts, this.#bindingTimeoutMs(pod))
     this.cluster.assume(pod, node.name)
     this.#unnominate(pod, nowMs, node.name)
     return {
@@ -172,14 +178,8 @@ export class Scheduler {
     return choice
   }
 
-  /** Undefined: all devices are the pod's, or it has none. */
-  #promiseDevices(pod: PodInfo, node: NodeFacts): DeviceChoice | undefined {
-    const { devices } = this.cluster
-    const claims = devices.claimsOf(pod.pod)
-    const choice = typeof claims === 'string' ? '' : devices.choose(claims, node)
-    if (typeof choice === 'string' || isAllReserved(pod.pod, choice)) return undefined
-    devices.promise(pod.uid, choice)
-    return choice
+  #bindingTimeoutMs(pod: PodInfo): number {
+    return this.pluginOf(pod, 'DynamicResources')?.bindingTimeoutMs ?? defaultBindingTimeoutMs
   }
 
   /** The apiserver took the binding. */
@@ -231,12 +231,14 @@ export class Scheduler {
 
   #preempted(pod: PodInfo, diagnosis: Diagnosis, preemption: Preemption, visited: number, nowMs: number): Decision {
     const { profile } = this.#keptFor(pod.pod) as Kept
-    const idleClaim = profile.deallocates ? this.#idleClaim(pod, diagnosis) : undefined
-    const ofClaims = profile.deallocates ? afterClaims(pod, diagnosis, idleClaim) : ''
-    const afterwards = preemption.node !== undefined ? '' : [ofClaims, preemption.message].filter(text => text !== '').join(', ')
+    const { message: ofClaims = '', ...freeing } = profile.deallocates ? claimToFree(this.cluster, pod, diagnosis) : {}
+    let afterwards = ''
+    if (preemption.node === undefined) afterwards = [ofClaims, preemption.message].filter(text => text !== '').join(', ')
+    else if (this.cluster.gates.has('RevisedPostFilterMessages'))
+      afterwards = `preemption: found a potential placement for pod on node ${preemption.node}, preempting ${preemption.victims.length} victims`
     // Before it waits: what it gives up is news to others, not to itself.
     const nominations = this.#renominate(pod, preemption, nowMs)
-    return { ...this.#unschedulable(pod, fitError(diagnosis, afterwards), diagnosis.plugins, nowMs), visited, idleClaim, ...nominations }
+    return { ...this.#unschedulable(pod, fitError(diagnosis, afterwards), diagnosis.plugins, nowMs), visited, ...freeing, ...nominations }
   }
 
   #renominate(pod: PodInfo, preemption: Preemption, nowMs: number): Partial<UnschedulableDecision> {
@@ -262,16 +264,6 @@ export class Scheduler {
     if (nominee === undefined) return
     this.cluster.clearNomination(pod.uid)
     if (nominee !== wentTo) this.happened({ type: 'podGone', pod, wasNominated: true }, nowMs)
-  }
-
-  /** A claim with devices at another node than those that were left, which nobody uses. */
-  #idleClaim({ pod }: PodInfo, { rejections, plugins }: Diagnosis): ResourceClaim | undefined {
-    if (pod.spec.resourceClaims === undefined || !plugins.has('DynamicResources')) return undefined
-    const names = [...rejections].filter(([, { reasons }]) => reasons.includes(notThere)).map(([name]) => name)
-    return this.cluster.devices.idle(
-      pod,
-      names.flatMap(name => this.cluster.node(name)?.facts ?? [])
-    )
   }
 
   #unschedulable(pod: PodInfo, message: string, plugins: ReadonlySet<string>, nowMs: number): UnschedulableDecision {
@@ -375,12 +367,6 @@ export class Scheduler {
 }
 
 const nominationIn = ({ pod }: PodInfo): string => pod.status?.nominatedNodeName ?? ''
-
-/** What upstream's DynamicResources says when no node was found. */
-function afterClaims({ pod }: PodInfo, { refusal }: Diagnosis, idle: ResourceClaim | undefined): string {
-  if (refusal !== undefined || (pod.spec.resourceClaims?.length ?? 0) === 0) return 'no new claims to deallocate'
-  return idle === undefined ? 'still not schedulable' : 'deallocation of ResourceClaim completed'
-}
 
 /** Whether what plugins look at of a pod on a node has changed. */
 function isNews(pod: PodInfo, before: PodInfo): boolean {

@@ -18,7 +18,9 @@ const plainNames = new Set(['configmaps', 'persistentvolumeclaims', 'replication
 const one = fromUnits(1)
 const isNative = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/')
 const isHugePages = (name: string): boolean => name.startsWith('hugepages-')
-const ofDeviceClass = '.deviceclass.resource.k8s.io/devices'
+/** Every DeviceClass is a resource of this name. */
+export const implicitPrefix = 'deviceclass.resource.kubernetes.io/'
+export const ofDeviceClass = '.deviceclass.resource.k8s.io/devices'
 const devicesMax = 32 // Of a claim: what `All` may come to.
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 
@@ -27,24 +29,26 @@ const readKinds = new Set(['pods', 'services', 'persistentvolumeclaims', 'resour
 /** Whether quotas only count the objects of that kind, so that their metadata is enough. */
 export const isCountedOnly = ({ plural }: Counted): boolean => !readKinds.has(plural)
 
-/** Everything it takes, whether a quota limits it or not. */
-export function usageOf(kind: Counted, object: ApiObject): Usage {
+/** Everything it takes, whether a quota limits it or not. `countsClasses`: a pod's requests for DeviceClasses count too. */
+export function usageOf(kind: Counted, object: ApiObject, countsClasses = false): Usage {
   const { group, plural } = kind
   const usage = new Map([[`count/${plural}${group === '' ? '' : `.${group}`}`, one]])
   if (group === 'resource.k8s.io' && plural === 'resourceclaims') addDevices(usage, object as DeviceClaimLike)
   if (group !== '') return usage
   if (plainNames.has(plural)) usage.set(plural, one)
-  if (plural === 'pods') addPod(usage, object as PodLike)
+  if (plural === 'pods') addPod(usage, object as PodLike, countsClasses)
   else if (plural === 'services') addService(usage, object as ServiceLike)
   else if (plural === 'persistentvolumeclaims') addClaim(usage, object as ClaimLike)
   return usage
 }
 
-function addPod(usage: Map<string, Quantity>, { spec, status }: PodLike): void {
+function addPod(usage: Map<string, Quantity>, { spec, status }: PodLike, countsClasses: boolean): void {
   // Who is over takes nothing but its place among the objects.
   if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return
   usage.set('pods', one)
-  addCompute(usage, wholeOf(spec, 'requests'), wholeOf(spec, 'limits'))
+  const requests = wholeOf(spec, 'requests')
+  addCompute(usage, requests, wholeOf(spec, 'limits'))
+  if (countsClasses) for (const [name, amount] of requests) if (name.startsWith(implicitPrefix)) usage.set(`requests.${name}`, amount)
 }
 
 function addCompute(usage: Map<string, Quantity>, requests: Usage, limits: Usage): void {

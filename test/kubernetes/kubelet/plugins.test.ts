@@ -50,18 +50,24 @@ class Driver {
 
 const filesOf = ({ sockets, life }: Pick<Driver, 'sockets' | 'life'>) => sockets.map(path => ({ path, file: String(life) }))
 
-function clusterWith(own: Driver): Cluster {
+function clusterWith(own: Driver, more: object = {}): Cluster {
   const local: Actor<LocalGrpcProtocol> = {
     name: 'local-grpc',
     init: () => undefined,
     on: {
       sockets: (_ctx, _state, { directory }) => (directory === '/root/plugins_registry' ? filesOf(own) : refuse('not found', directory)),
-      call: (ctx, _state, { socket, method, message }) => (socket.endsWith('stale.sock') ? ctx.defer() : own.answer(method, message))
+      call: (ctx, _state, { socket, method, message }) => (socket.endsWith('stale.sock') ? ctx.defer() : own.answer(method, message)),
+      follow: ctx => {
+        const sink = ctx.stream()
+        const devices = [{ device: { poolName: 'p', deviceName: 'fpga-0' }, health: 2, timeoutSeconds: 20, message: 'too hot' }]
+        sink.push(driverCodec.encode('HealthReport', { devices }))
+        return sink
+      }
     }
   }
   const files: Actor<TextFilesProtocol> = { name: 'manifests', init: () => undefined, on: { read: () => own.files } }
   const ports = { ...simulatedPorts().ports, 'local-grpc': () => local as AnyActor, manifests: () => files as AnyActor }
-  return new Cluster({ ports, args: { root: '/root' } })
+  return new Cluster({ ports, args: { root: '/root', ...more } })
 }
 
 function claim(cluster: Cluster, pod: string): void {
@@ -72,6 +78,20 @@ function claim(cluster: Cluster, pod: string): void {
   const container = { name: 'app', image: 'busybox', command: ['sh', '-c', 'sleep 1000'], resources: { claims: [{ name: 'c' }] } }
   cluster.create(pod, { resourceClaims: [{ name: 'c', resourceClaimName: 'card' }], containers: [container] }, { uid: `uid-${pod}` })
 }
+
+t.test('the health that a driver reports is in the status until its timeout', async t => {
+  const own = new Driver()
+  own.files.push(card)
+  const cluster = clusterWith(own, { gates: { kubernetesVersion: '1.36' } })
+  cluster.until('it is registered', () => own.calls.includes('NotifyRegistrationStatus'))
+  claim(cluster, 'web')
+  cluster.until('it runs', () => cluster.pod('web')?.status?.phase === 'Running')
+  const shown = () => cluster.pod('web')?.status?.containerStatuses?.[0]?.allocatedResourcesStatus
+  const resourceID = 'example.com/fpga=zero'
+  t.strictSame(shown(), [{ name: 'claim:c', resources: [{ resourceID, health: 'Unhealthy', message: 'too hot' }] }])
+  cluster.pass(25_000)
+  t.strictSame(shown()?.[0]?.resources, [{ resourceID, health: 'Unknown' }])
+})
 
 t.test('a pod starts when its driver has prepared its devices, and goes when it has them back', async t => {
   const own = new Driver()

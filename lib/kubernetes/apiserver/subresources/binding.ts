@@ -47,6 +47,7 @@ export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
     const now = formatTime(registry.ctx.clusterMs)
     const conditions = (status.conditions ?? []).filter(one => one.type !== 'PodScheduled')
     pod.status = { ...status, conditions: [...conditions, { type: 'PodScheduled', status: 'True', lastTransitionTime: now }] }
+    if (registry.gates.has('ClearingNominatedNodeNameAfterBinding')) delete pod.status.nominatedNodeName
     // As upstream, nobody comes to own what a binding sets.
     return { kind: 'store', object: pod }
   })

@@ -43,7 +43,7 @@ export function planForPod(pod: Pod, known: Known): PodPlan {
   return { make, name, reserve }
 }
 
-export function claimFor({ metadata }: Pod, { name: claim }: PodClaim, { spec }: ResourceClaimTemplate) {
+export function claimFor({ metadata }: Pod, { name: claim }: PodClaim, { spec }: ResourceClaimTemplate, blocksOwner: boolean) {
   const { name = '', namespace = '', uid = '' } = metadata
   const long = `${name}-${claim}-`
   const share = (text: string): string => text.slice(0, Math.floor((text.length * generatedNameMax) / long.length))
@@ -53,7 +53,7 @@ export function claimFor({ metadata }: Pod, { name: claim }: PodClaim, { spec }:
       namespace,
       annotations: { ...spec.metadata?.annotations, [podClaimAnnotation]: claim },
       ...(spec.metadata?.labels !== undefined && { labels: spec.metadata.labels }),
-      ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid, controller: true, blockOwnerDeletion: true }]
+      ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid, controller: true, ...(blocksOwner && { blockOwnerDeletion: true }) }]
     },
     spec: spec.spec ?? {}
   }

@@ -2,7 +2,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, type Recorder, resources } from '../../client/index.js'
-import { type PodClaim, protection } from '../../devices/index.js'
+import { type PodClaim, podClaimsOf, protection } from '../../devices/index.js'
 import type { Pod, ResourceClaim } from '../../kinds/index.js'
 import { objectKey } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
@@ -31,7 +31,7 @@ class ResourceClaimController {
     this.#claims = scope.informer({ resource: resources.resourceClaims, indexers: { controller: indexers.controller } })
     this.#templates = scope.informer({ resource: resources.resourceClaimTemplates })
     const look = (pod: Pod): void => {
-      if ((pod.spec.resourceClaims?.length ?? 0) === 0) return
+      if (podClaimsOf(pod).length === 0) return
       pods.add(objectKey(pod.metadata))
       for (const claim of this.#claimsOf(pod)) claims.add(objectKey(claim.metadata))
     }
@@ -89,7 +89,8 @@ class ResourceClaimController {
     const template = this.#templates.store.get(`${pod.metadata.namespace}/${name}`)
     if (template === undefined)
       return { fault: `resource claim template "${name}": resourceclaimtemplate.resource.k8s.io "${name}" not found` }
-    const made = yield* this.#scope.client.create(resources.resourceClaims, claimFor(pod, wanted, template))
+    const { client, gates } = this.#scope
+    const made = yield* client.create(resources.resourceClaims, claimFor(pod, wanted, template, !gates.has('DRAClaimsDoNotBlockOwner')))
     return made.ok ? { name: made.value.metadata.name ?? '' } : { fault: `create ResourceClaim : ${made.error.message}` }
   }
 

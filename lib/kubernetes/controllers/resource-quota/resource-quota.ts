@@ -8,9 +8,10 @@ import { getOwn, setOwn } from '../../../runtime/std/index.js'
 import { forEachPage, groupResource, type Resource, resources } from '../../client/index.js'
 import type { ResourceQuota } from '../../kinds/index.js'
 import { type ApiObject, addQuantities, canonicalQuantity, formatQuantity, quantity } from '../../object/index.js'
-import { countedKind, countsFor, isCountedOnly, usageOf } from '../../usage/index.js'
+import { countedKind, countsFor, isCountedOnly, type Usage, usageOf } from '../../usage/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
 import { discover, isInDoubt } from '../discovery.js'
+import { ExtendedClaims } from './extended-claims.js'
 
 export const resourceQuotaController: ControllerDefinition = {
   name: 'resourcequota-controller',
@@ -37,12 +38,15 @@ interface Count {
 class ResourceQuotaController {
   readonly #scope: ControllerScope
   readonly #queue
+  readonly #claims: ExtendedClaims
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#queue = scope.loop({ backOffMaxMs: rediscoverEveryMs, reconcile: key => this.#recount(key) })
     const add = ({ metadata }: ResourceQuota): void => this.#queue.add(`${metadata.namespace}/${metadata.name}`)
-    scope.informer({ resource: resources.resourceQuotas, resyncMs: recountEveryMs }).addHandler({
+    const quotas = scope.informer({ resource: resources.resourceQuotas, resyncMs: recountEveryMs })
+    this.#claims = new ExtendedClaims(scope, quotas.store, add)
+    quotas.addHandler({
       add,
       update: (before, quota) => {
         if (before === quota || !sameAmounts(quota.spec.hard, quota.status?.hard)) add(quota)
@@ -90,18 +94,25 @@ class ResourceQuotaController {
     const timeout = kind.group === '' ? {} : { timeoutMs: foreignListTimeoutMs }
     const selection = { namespace: quota.metadata.namespace, heads: isCountedOnly(kind), ...timeout }
     const used = Object.fromEntries(limited.map(name => [name, '0']))
+    const count = (usage: Usage): void => {
+      for (const name of limited) {
+        const amount = usage.get(name)
+        if (amount !== undefined) setOwn(used, name, formatQuantity(addQuantities(quantity(getOwn(used, name) ?? '0'), amount)))
+      }
+    }
+    const countsClaims = kind.plural === 'pods' && this.#claims.areLimitedBy(quota)
+    const pods = new Map<string | undefined, ApiObject>()
     const add = (objects: readonly ApiObject[]): void => {
       for (const object of objects) {
-        if (!countsFor(quota, kind, object)) continue
-        const usage = usageOf(kind, object)
-        for (const name of limited) {
-          const amount = usage.get(name)
-          if (amount !== undefined) setOwn(used, name, formatQuantity(addQuantities(quantity(getOwn(used, name) ?? '0'), amount)))
-        }
+        if (countsFor(quota, kind, object)) count(usageOf(kind, object, this.#scope.gates.has('DRAImplicitResourceQuota')))
+        if (countsClaims) pods.set(object.metadata.name, object)
       }
     }
     const listed = yield* forEachPage(page => this.#scope.client.list<ApiObject>(kind, { ...selection, ...page }), add)
     if (!listed.ok) return { used: lastCount(quota, limited), faults: [`${groupResource(kind)}: ${listed.error.message}`] }
+    const ofClaims = countsClaims ? yield* this.#claims.usages(quota, pods) : []
+    if (typeof ofClaims === 'string') return { used: lastCount(quota, limited), faults: [ofClaims] }
+    ofClaims.forEach(count)
     return { used, faults: [] }
   }
 }

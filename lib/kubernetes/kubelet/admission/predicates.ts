@@ -1,6 +1,7 @@
 // Predicates: whether a pod that was bound to this node may run here. Pure. A scheduler has asked the same before, but nobody asks it who
 // sets `nodeName`. Checks, their order, reasons and texts are upstream's (pkg/kubelet/lifecycle/predicate.go).
 
+import { isClaimed } from '../../devices/index.js'
 import type { Gates } from '../../gates/index.js'
 import type { Pod } from '../../kinds/index.js'
 import {
@@ -80,7 +81,7 @@ export class NodeLoad {
 }
 
 export const judge = (pod: Pod, seat: Seat, node: NodeFacts, load: NodeLoad): Judgement => ({
-  shortages: shortagesOf(seat, node, load),
+  shortages: shortagesOf(seat, node, load).filter(({ resource }) => !isClaimed(pod, resource)),
   unfit: unfitness(pod, seat, node, load)
 })
 

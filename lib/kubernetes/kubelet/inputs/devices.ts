@@ -4,18 +4,17 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { setOwn } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
-import { claimOf, isReservedFor } from '../../devices/index.js'
+import { claimOf, containerClaimsOf, isReservedFor, podClaimsOf } from '../../devices/index.js'
 import type { Container, Pod, ResourceClaim } from '../../kinds/index.js'
 import type { PodHost } from '../pod-host.js'
 
 type Variables = { readonly ok: true; readonly env: Record<string, string> } | { readonly ok: false; readonly message: string }
 
 export function* fetchDevices(host: PodHost, pod: Pod, container: Container): Flow<Variables> {
-  const { resources: its } = container
   const env = host.devicePlugins === undefined ? {} : yield* host.devicePlugins.environment(pod, container)
   if (typeof env === 'string') return { ok: false, message: env }
-  for (const { name, request } of its?.claims ?? []) {
-    const wanted = pod.spec.resourceClaims?.find(one => one.name === name)
+  for (const { name, request } of containerClaimsOf(pod, container)) {
+    const wanted = podClaimsOf(pod).find(one => one.name === name)
     const named = wanted && claimOf(pod, wanted)
     if (named === undefined || 'fault' in named) return { ok: false, message: named?.fault ?? `no resource claim ${name}` }
     if (named.name === undefined) continue

@@ -6,7 +6,7 @@ import { frameOf, type GrpcCall, type GrpcProtocol, grpcCodes } from '../../../i
 import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'
 import { Codec } from '../../../runtime/protobuf/index.js'
 import type { ClientContext } from '../../client/index.js'
-import { claimOf } from '../../devices/index.js'
+import { claimOf, containerClaimsOf, podClaimsOf } from '../../devices/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
 import { isTerminal } from '../status/pod-status.js'
 import type { DevicePlugins } from './device-plugins/device-plugins.js'
@@ -118,9 +118,9 @@ export class PodResources {
     return this.#options.devices.of(pod, name).map(({ resource, devices }) => ({ resourceName: resource, deviceIds: devices }))
   }
 
-  #claimsOf(pod: Pod, { resources }: Container): readonly object[] {
-    return (resources?.claims ?? []).flatMap(({ name, request }) => {
-      const wanted = pod.spec.resourceClaims?.find(one => one.name === name)
+  #claimsOf(pod: Pod, container: Container): readonly object[] {
+    return containerClaimsOf(pod, container).flatMap(({ name, request }) => {
+      const wanted = podClaimsOf(pod).find(one => one.name === name)
       const named = wanted && claimOf(pod, wanted)
       if (named === undefined || 'fault' in named || named.name === undefined) return []
       const claimNamespace = pod.metadata.namespace ?? ''

@@ -4,6 +4,7 @@
 // Guarantee: its address is given to no other pod until the runtime has stopped its sandbox.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { podClaimsOf } from '../../devices/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { sandboxConfig, unenforced } from '../containers/sandbox-config.js'
 import { findHandler } from '../node/runtime-handlers.js'
@@ -145,7 +146,7 @@ export class PodSandbox {
 
   *#prepareDevices(): Flow<boolean> {
     const { draDrivers, recorder } = this.#host
-    if (draDrivers === undefined || (this.pod.spec.resourceClaims ?? []).length === 0) return true
+    if (draDrivers === undefined || podClaimsOf(this.pod).length === 0) return true
     this.#holdsDevices = true
     const fault = yield* draDrivers.prepare(this.pod)
     const message = `Failed to prepare dynamic resources: prepare dynamic resources: ${fault}`
@@ -186,7 +187,7 @@ export class PodSandbox {
     if (this.#volumes !== undefined) yield* this.#volumes.resume()
     // A driver that has done it knows it; it may have to find the kubelet first.
     const { draDrivers } = this.#host
-    if (draDrivers === undefined || (this.pod.spec.resourceClaims ?? []).length === 0) return
+    if (draDrivers === undefined || podClaimsOf(this.pod).length === 0) return
     this.#holdsDevices = true
     while ((yield* draDrivers.prepare(this.pod, true)) !== undefined) yield* sleep('real', driverLookMs)
   }

@@ -14,6 +14,7 @@ import { planPod } from '../plan.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
 import type { Health } from '../probes/probe.js'
 import type { ContainerReport, ContainerRuntime } from '../runtime.js'
+import { withDeviceHealth } from '../status/device-health.js'
 import { isTerminal, podStatus } from '../status/pod-status.js'
 import { StatusWriter } from '../status/writer.js'
 import { PodContainers } from './containers.js'
@@ -236,7 +237,7 @@ export class PodWorker {
     if (this.#terminal) return undefined
     const { hostIp, twinPrefix } = this.#host.facts
     const facts = { hostIp, twinPrefix, nowMs: this.#nowMs, over: this.#over, gates: this.#host.gates }
-    return podStatus(this.#writer.pod, this.#view, facts)
+    return withDeviceHealth(this.#host, this.#writer.pod, podStatus(this.#writer.pod, this.#view, facts))
   }
 
   // Starting -------------------------------------------------------------------------------------------

@@ -129,6 +129,13 @@ export class PodWorkers {
     this.#workers.get(report.config.pod.uid)?.containers.exited(report)
   }
 
+  deviceHealthChanged(): void {
+    for (const worker of this.#host.gates.has('ResourceHealthStatus') ? this.values() : []) {
+      worker.changed()
+      worker.sync()
+    }
+  }
+
   setFaults(faults: readonly PodFault[] | undefined): void {
     this.#host.faults.set(faults)
     for (const worker of [...this.#workers.values()]) worker.sync()

@@ -5,6 +5,7 @@
 // Upstream's cache and snapshot in one: scheduling is synchronous, so there is nothing to take a snapshot of.
 
 import { addTo, getOwn } from '../../../runtime/std/index.js'
+import { defaultGates, type Gates } from '../../gates/index.js'
 import type { Node } from '../../kinds/index.js'
 import { Devices } from '../dra/devices.js'
 import { factsOf, type NodeFacts, NodeInfo, unknownFacts } from '../framework/node-info.js'
@@ -31,7 +32,8 @@ export class Cluster {
   readonly workloads = new Workloads()
   readonly storage = new Storage()
   readonly budgets = new Budgets()
-  readonly devices = new Devices()
+  readonly devices: Devices
+  readonly gates: Gates
   /** Uids of victims of preemption that are still there: their room is promised, and nobody is preempted for it again. */
   readonly condemned = new Set<string>()
   readonly namespaces = new Map<string, Labels>()
@@ -45,6 +47,11 @@ export class Cluster {
   #softTaints = 0
   #ordered: NodeInfo[] = []
   #orderStale = false
+
+  constructor(gates = defaultGates) {
+    this.gates = gates
+    this.devices = new Devices(gates)
+  }
 
   // Nodes ------------------------------------------------------------------------------------------
 

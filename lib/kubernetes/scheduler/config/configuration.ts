@@ -2,6 +2,7 @@
 //
 // Guarantee: what is not known, not built, or wrong is a fault with its path; without faults, everything the file says is done.
 
+import { defaultGates } from '../../gates/index.js'
 import { Fields } from '../../object/index.js'
 import type { UserPlugin } from '../extenders/user-plugin.js'
 import type { Plugin } from '../framework/plugin.js'
@@ -34,14 +35,14 @@ const secondsMax = 86_400
 const part = 'the scheduler is a part of this cluster: leave it out'
 
 /** `value`: the file as plain data. `plugins`: the user's own; they are in each profile that does not leave them out. */
-export function schedulerSettings(value: unknown, plugins: readonly UserPlugin[] = []): ReadSettings {
+export function schedulerSettings(value: unknown, plugins: readonly UserPlugin[] = [], gates = defaultGates): ReadSettings {
   const fields = new Fields(value)
   if (fields.raw('apiVersion') !== apiVersion) fields.fault('apiVersion', `must be ${apiVersion}`)
   if (fields.raw('kind') !== 'KubeSchedulerConfiguration') fields.fault('kind', 'must be KubeSchedulerConfiguration')
   const percentage = fields.whole('percentageOfNodesToScore', 0, { min: 0, max: 100 })
   const { extenders, ignored } = extendersOf(fields)
   const settings = {
-    profiles: profilesOf(fields, { percentage, ignored, users: plugins.map(standInOf) }),
+    profiles: profilesOf(fields, { percentage, ignored, gates, users: plugins.map(standInOf) }),
     extenders,
     backOff: backOffOf(fields),
     election: electionOf(fields.map('leaderElection'))

@@ -1,6 +1,7 @@
 // ProfileFields: one of the `profiles` of a KubeSchedulerConfiguration. A plugin counts where the file has it: at all points of a decision
 // (`multiPoint`), or at some. The rules by which the sets are merged are upstream's (mergePlugins and expandMultiPointPlugins).
 
+import type { Gates } from '../../gates/index.js'
 import { Fields } from '../../object/index.js'
 import type { FilterStart, Plugin } from '../framework/plugin.js'
 import { defaultPlugins } from '../plugins/index.js'
@@ -33,28 +34,30 @@ const withoutPreparation = new Set(['NodeUnschedulable', 'NodeName', 'TaintToler
 
 /** The plugins there are: ours, and those of the user. */
 interface Known {
+  readonly gates: Gates
   readonly byName: ReadonlyMap<string, Plugin>
   /** In upstream's order, as `multiPoint` has them by default. */
   readonly defaults: readonly Entry[]
 }
 
-function knownWith(users: readonly Plugin[]): Known {
+function knownWith(users: readonly Plugin[], gates: Gates): Known {
   const byName = new Map([...defaultPlugins, ...users].map(plugin => [plugin.name, plugin]))
   const names = ['SchedulingGates', 'PrioritySort', ...byName.keys(), 'DefaultPreemption', 'DefaultBinder']
-  return { byName, defaults: names.map(name => ({ name, weight: byName.get(name)?.weight })) }
+  return { gates, byName, defaults: names.map(name => ({ name, weight: byName.get(name)?.weight })) }
 }
 
 export interface ProfileDefaults {
   readonly schedulerName: string
   readonly percentage: number
+  readonly gates: Gates
   /** Resources that extenders keep account of. */
   readonly ignored: readonly string[]
   /** Stand-ins of the user's own plugins. */
   readonly users: readonly Plugin[]
 }
 
-export function profileOf(fields: Fields, { schedulerName, percentage, ignored, users }: ProfileDefaults): Profile {
-  const known = knownWith(users)
+export function profileOf(fields: Fields, { schedulerName, percentage, ignored, users, gates }: ProfileDefaults): Profile {
+  const known = knownWith(users, gates)
   const { byName } = known
   const { plugins, preemption } = configured(known, fields.maps('pluginConfig'), ignored)
   const sets = fields.map('plugins')
@@ -65,12 +68,18 @@ export function profileOf(fields: Fields, { schedulerName, percentage, ignored, 
   const at = (point: string, extendsIt: (name: string) => boolean): Entry[] =>
     expanded(multiPoint, setOf(known, sets, point, extendsIt), extendsIt)
   const filters = (name: string): boolean => byName.get(name)?.filter !== undefined
-  const scores = (name: string): boolean => byName.get(name)?.score !== undefined
+  const scores = (name: string): boolean => {
+    const { score, scoreGate } = byName.get(name) ?? {}
+    return score !== undefined && (scoreGate === undefined || gates.has(scoreGate))
+  }
   const prepared = { filter: at('preFilter', filters), score: at('preScore', scores) }
   const asked = { filter: at('filter', filters), score: at('score', scores) }
   const prepares = (name: string): boolean => !withoutPreparation.has(name) && byName.get(name)?.isElsewhere !== true
   for (const part of ['filter', 'score'] as const) {
-    const lacks = asked[part].find(({ name }) => prepares(name) && !prepared[part].some(one => one.name === name))
+    const lacks = asked[part].find(
+      ({ name }) =>
+        prepares(name) && (part === 'filter' || byName.get(name)?.scoreGate === undefined) && !prepared[part].some(one => one.name === name)
+    )
     const point = part === 'filter' ? 'preFilter' : 'preScore'
     if (lacks !== undefined) sets.fault(point, `${lacks.name} needs it for its ${part}: disable it there, too`)
   }
@@ -94,7 +103,7 @@ export function profileOf(fields: Fields, { schedulerName, percentage, ignored, 
 
 /** Plugins with their arguments, by name. */
 function configured(
-  { byName }: Known,
+  { byName, gates }: Known,
   configs: readonly Fields[],
   ignored: readonly string[]
 ): { readonly plugins: ReadonlyMap<string, Plugin>; readonly preemption: PreemptionRules } {
@@ -111,14 +120,14 @@ function configured(
     const plugin = plugins.get(name)
     if (seen.has(name)) config.fault('name', `${name} is configured already`)
     else if (name === 'DefaultPreemption') preemption = preemptionOf(args)
-    else if (plugin?.configured !== undefined) plugins.set(name, plugin.configured(args))
+    else if (plugin?.configured !== undefined) plugins.set(name, plugin.configured(args, gates))
     else config.fault('name', plugin === undefined ? unknown(name) : `${name} takes no arguments`)
     seen.add(name)
     args.end()
     config.end()
   }
   const fitted = ignored.length === 0 || seen.has(fit) ? undefined : plugins.get(fit)?.configured
-  if (fitted !== undefined) plugins.set(fit, fitted(new Fields({ ignoredResources: ignored })))
+  if (fitted !== undefined) plugins.set(fit, fitted(new Fields({ ignoredResources: ignored }), gates))
   return { plugins, preemption }
 }
 

@@ -1,22 +1,86 @@
 // DeviceBinder: writes into claims which devices they have and that a pod uses them, before it is bound (upstream's PreBind of
 // DynamicResources).
 
-import type { Flow } from '../../../runtime/actor/index.js'
-import { type ApiClient, type ClientContext, resources } from '../../client/index.js'
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { type ApiClient, type ClientContext, type Recorder, type Result, resources } from '../../client/index.js'
 import { isReservedFor, protection } from '../../devices/index.js'
 import type { DeviceAllocation, Pod, ResourceClaim } from '../../kinds/index.js'
+import { controllerOf, formatTime, objectKey } from '../../object/index.js'
+import type { Cluster } from '../cache/cluster.js'
+import { readinessOf } from './binding-conditions.js'
 import type { DeviceChoice, Devices } from './devices.js'
 
 const triesMax = 5 // Somebody else may write into the claim.
+const lookMs = 100
+const statusPatch = { type: 'strategic', subresource: 'status' } as const
+
+export interface Binder {
+  readonly ctx: Pick<ClientContext, 'nowMs' | 'clusterMs'>
+  readonly client: ApiClient
+  readonly recorder: Recorder
+  readonly cluster: Cluster
+}
+
+export interface DeviceBinding extends DeviceChoice {
+  /** How long the pod may wait for binding conditions. Undefined: there are none. */
+  readonly timeoutMs?: number | undefined
+}
 
 /** Why they are not; undefined: they are. */
-export function* bindDevices(client: ApiClient, devices: Devices, { claims }: DeviceChoice, pod: Pod): Flow<string | undefined> {
+export function* bindDevices(
+  binder: Binder,
+  { claims, extended, timeoutMs }: DeviceBinding,
+  pod: Pod,
+  nodeName: string
+): Flow<string | undefined> {
+  const { ctx, client, cluster } = binder
+  const { devices } = cluster
+  const { uid = '' } = pod.metadata
+  let status: object | undefined
+  if (extended !== undefined) {
+    const { name: _name, uid: _uid, ...metadata } = extended.claim.metadata
+    const made = yield* client.create(resources.resourceClaims, { ...extended.claim, metadata })
+    if (!made.ok) return `create claim for extended resources ${metadata.namespace}/: ${made.error.message}`
+    claims = claims.map(one => (one.claim === extended.claim ? { ...one, claim: made.value } : one))
+    devices.release(uid)
+    devices.promise(uid, { claims })
+    status = { extendedResourceClaimStatus: { resourceClaimName: made.value.metadata.name, requestMappings: extended.requestMappings } }
+  }
+  const stamp = cluster.gates.has('DRADeviceBindingConditions') && { allocationTimestamp: formatTime(ctx.clusterMs) }
   for (const { claim, allocation } of claims) {
     if (isReservedFor(pod, claim)) continue
-    const fault = yield* reserve(client, devices, claim, allocation, pod)
+    const fault = yield* reserve(client, devices, claim, allocation && { ...allocation, ...stamp }, pod)
     if (fault !== undefined) return fault
   }
-  return undefined
+  const named = status && (yield* client.patch(resources.pods, pod.metadata, { metadata: { uid }, status }, statusPatch))
+  if (named?.ok === false) return `update pod ${objectKey(pod.metadata)} ExtendedResourceClaimStatus: ${named.error.message}`
+  if (timeoutMs === undefined) return undefined
+  binder.recorder.event(pod, 'Normal', 'BindingConditionsPending', `waiting for binding conditions for device on node ${nodeName}`)
+  const keys = claims.map(({ claim }) => objectKey(claim.metadata))
+  const fault = yield* awaitReady(binder, keys, uid, timeoutMs)
+  // A claim gets other devices only when at most one pod has it. The last reservation stays, so that the devices go with that pod.
+  for (const key of fault === undefined ? [] : keys) {
+    const claim = devices.claims.get(key)
+    const patch = { status: { reservedFor: [{ $patch: 'delete', uid }] } }
+    if (claim?.status?.reservedFor?.some(one => one.uid !== uid))
+      yield* client.patch(resources.resourceClaims, claim.metadata, patch, statusPatch)
+  }
+  return fault
+}
+
+function* awaitReady({ ctx, cluster }: Binder, keys: readonly string[], pod: string, timeoutMs: number): Flow<string | undefined> {
+  for (const untilMs = ctx.clusterMs + timeoutMs; ; yield* sleep('real', lookMs)) {
+    if (cluster.placement(pod) === undefined) return 'pod got deleted in the meantime'
+    const states = keys.map(key => {
+      const claim = cluster.devices.claims.get(key)
+      return claim?.status?.allocation
+        ? readinessOf(claim, ctx.clusterMs - timeoutMs)
+        : `claim ${key} got deallocated elsewhere in the meantime`
+    })
+    const fault = states.find(state => typeof state === 'string')
+    if (fault !== undefined || !states.includes(false)) return fault
+    if (ctx.clusterMs > untilMs) return 'device binding timeout: context deadline exceeded'
+  }
 }
 
 function* reserve(
@@ -59,8 +123,26 @@ function* reserve(
   }
 }
 
-/** Its devices are free again, and it may get others. */
-export function* deallocate(ctx: Pick<ClientContext, 'log'>, client: ApiClient, { status: _status, ...claim }: ResourceClaim): Flow<void> {
-  const written = yield* client.update(resources.resourceClaims, { ...claim, status: {} }, { subresource: 'status' })
+/** Its devices are free again, and it may get others. `isLeftOver`: it was made for extended resources, and is deleted. */
+export function* deallocate(
+  ctx: Pick<ClientContext, 'log'>,
+  client: ApiClient,
+  { status: _status, ...claim }: ResourceClaim,
+  isLeftOver = false
+): Flow<void> {
+  const written = isLeftOver
+    ? yield* remove(client, claim)
+    : yield* client.update(resources.resourceClaims, { ...claim, status: {} }, { subresource: 'status' })
   if (!written.ok) ctx.log('claim keeps its devices', { claim: claim.metadata.name, message: written.error.message })
+}
+
+function* remove(client: ApiClient, claim: ResourceClaim): Flow<Result<unknown>> {
+  const { metadata } = claim
+  const { name, uid } = controllerOf(claim) ?? {}
+  const patch = { metadata: { uid }, status: { extendedResourceClaimStatus: null } }
+  const unnamed = yield* client.patch(resources.pods, { namespace: metadata.namespace, name }, patch, statusPatch)
+  if (!unnamed.ok) return unnamed
+  const finalizers = (metadata.finalizers ?? []).filter(one => one !== protection)
+  const freed = yield* client.update(resources.resourceClaims, { ...claim, metadata: { ...metadata, finalizers } })
+  return freed.ok ? yield* client.delete(resources.resourceClaims, metadata) : freed
 }

@@ -1,11 +1,27 @@
 // Devices (DRA): the claims, classes and devices that the scheduler knows of, and which devices it has promised to pods that are being bound.
 
-import { allocate, claimOf, type DeviceNode, DevicePools, isMadeFor, isReservedFor } from '../../devices/index.js'
-import type { DeviceAllocation, DeviceClass, Pod, ResourceClaim, ResourceSlice } from '../../kinds/index.js'
+import { addTo } from '../../../runtime/std/index.js'
+import {
+  type Amounts,
+  allocate,
+  claimOf,
+  type DeviceNode,
+  DevicePools,
+  type InUse,
+  isMadeFor,
+  isOfClass,
+  isReservedFor
+} from '../../devices/index.js'
+import type { Gates } from '../../gates/index.js'
+import type { DeviceAllocation, DeviceClass, DeviceTaintRule, Pod, ResourceClaim, ResourceSlice } from '../../kinds/index.js'
 import { objectKey } from '../../object/index.js'
-import type { NodeFacts } from '../framework/node-info.js'
+import { classOfResource, extendedOwnerOf } from '../../usage/index.js'
+import type { NodeAmounts, NodeFacts, NodeInfo } from '../framework/node-info.js'
 import { compileRequired, matchesRequired, type RequiredNodeAffinity } from '../framework/node-selector.js'
 import { PluginFault } from '../framework/plugin.js'
+import type { PodInfo } from '../framework/pod-info.js'
+import { readinessOf } from './binding-conditions.js'
+import { type ExtendedClaim, extendedClaimOf } from './extended-claim.js'
 
 /** What is to be written before a pod that has these claims can go to its node. */
 export interface DeviceChoice {
@@ -14,6 +30,8 @@ export interface DeviceChoice {
     /** Undefined: it has devices already, which the pod will use, too. */
     readonly allocation: DeviceAllocation | undefined
   }[]
+  /** One of the claims, which is yet to be made. */
+  readonly extended?: ExtendedClaim | undefined
 }
 
 export const notThere = 'resourceclaim not available on the node'
@@ -21,10 +39,18 @@ export const notThere = 'resourceclaim not available on the node'
 export class Devices {
   readonly claims = new Map<string, ResourceClaim>()
   readonly classes = new Map<string, DeviceClass>()
+  readonly rules = new Map<string, DeviceTaintRule>()
+  /** For the pod that is decided on: devices that were allocated before then should be ready by now. */
+  overdueMs = 0
+  readonly #gates: Gates
   readonly #pools = new DevicePools()
-  readonly #promised = new Map<string, { readonly pod: string; readonly ids: readonly string[] }>() // By the key of the claim.
+  readonly #promised = new Map<string, { readonly pod: string; readonly allocation: DeviceAllocation }>() // By the key of the claim.
   readonly #selectors = new WeakMap<object, RequiredNodeAffinity | undefined>()
-  #taken: ReadonlySet<string> | undefined
+  #taken: InUse | undefined
+
+  constructor(gates: Gates) {
+    this.#gates = gates
+  }
 
   /** An older state than the one known is ignored: what was written is known before the informer tells of it. */
   setClaim(claim: ResourceClaim): void {
@@ -92,19 +118,55 @@ export class Devices {
     return undefined
   }
 
-  /** What the pod's claims come to on that node, or why it cannot go there. */
-  choose(claims: readonly ResourceClaim[], node: NodeFacts): DeviceChoice | string {
+  /** The pod's extended resources that a DeviceClass provides, in order. `node`: only those that this node does not have itself. */
+  classesFor({ requests: { scalars } }: PodInfo, node?: NodeFacts): readonly (readonly [resource: string, name: string])[] {
+    if (scalars.size === 0 || this.classes.size === 0 || !this.#gates.has('DRAExtendedResource')) return none
+    return [...scalars.keys()].sort().flatMap(resource => {
+      const name =
+        scalars.get(resource) && !node?.allocatable.scalars.get(resource) && classOfResource(this.classes.values(), resource)?.metadata.name
+      return name ? [[resource, name] as const] : []
+    })
+  }
+
+  /** The claim for its extended resources that an earlier try has left. It has to go first. */
+  leftOver(pod: PodInfo): ResourceClaim | undefined {
+    return this.classesFor(pod).length === 0 ? undefined : [...this.claims.values()].find(claim => extendedOwnerOf(claim) === pod.uid)
+  }
+
+  /** For scores: the node as if the devices of these classes were its own extended resources. */
+  counted(pod: PodInfo, node: NodeInfo): NodeAmounts {
+    const classes = this.classesFor(pod, node.facts)
+    if (classes.length === 0) return node
+    const { facts, requested } = node
+    const { taken, shares } = this.#inUse()
+    const [all, used] = [new Map(facts.allocatable.scalars), new Map(requested.scalars)]
+    const devices = this.#pools.within(this.#asked(facts), this.#gates).flatMap(pool => pool.devices)
+    for (const [resource, name] of classes) {
+      const own = devices.filter(device => isOfClass(device, this.classes.get(name) as DeviceClass))
+      all.set(resource, own.length)
+      used.set(resource, own.filter(({ id }) => taken.has(id) || shares?.has(id)).length)
+    }
+    return { ...node, facts: { ...facts, allocatable: { ...facts.allocatable, scalars: all } }, requested: { ...requested, scalars: used } }
+  }
+
+  /** What the pod's claims and extended resources come to on that node, or why it cannot go there. */
+  choose(pod: PodInfo, own: readonly ResourceClaim[], node: NodeFacts): DeviceChoice | string {
+    const classes = this.classesFor(pod, node)
+    const extended = classes.length === 0 ? undefined : extendedClaimOf(pod.pod, classes)
+    const claims = extended === undefined ? own : [...own, extended.claim]
     const waiting = claims.filter(({ status }) => status?.allocation === undefined)
     let allocations: readonly DeviceAllocation[] = []
     if (waiting.length > 0) {
-      const pools = this.#pools.within(this.#asked(node))
-      const given = allocate({ claims: waiting, pools, classes: this.classes, taken: this.#takenIds() })
+      const [asked, gates, rules] = [this.#asked(node), this.#gates, [...this.rules.values()]]
+      const pools = this.#pools.within(asked, gates)
+      const given = allocate({ claims: waiting, pools, classes: this.classes, rules, nodeName: asked.name, gates, ...this.#inUse() })
       if ('fault' in given) throw new PluginFault(`running "DynamicResources" filter plugin: ${given.fault}`)
-      if (given.allocations === undefined) return 'cannot allocate all claims'
+      if (given.allocations === undefined)
+        return pools.some(({ fault }) => fault) ? 'invalid resource pools were encountered' : 'cannot allocate all claims'
       allocations = given.allocations
     }
     if (!claims.every(claim => this.#isWithin(claim, node))) return notThere
-    return { claims: claims.map(claim => ({ claim, allocation: allocations[waiting.indexOf(claim)] })) }
+    return { extended, claims: claims.map(claim => ({ claim, allocation: allocations[waiting.indexOf(claim)] })) }
   }
 
   /** A claim that has devices where the pod cannot go, and that nobody else uses: it may look for others. */
@@ -122,11 +184,13 @@ export class Devices {
 
   #asked(node: NodeFacts): DeviceNode {
     const name = node.fields['metadata.name'] ?? ''
-    return { name, isSelected: ({ spec }) => spec.nodeSelector !== undefined && this.#selects(spec.nodeSelector, node) }
+    return { name, isSelected: selector => this.#selects(selector, node) }
   }
 
-  #isWithin({ status }: ResourceClaim, node: NodeFacts): boolean {
-    const selector = status?.allocation?.nodeSelector
+  /** Devices that failed to get ready are within no node's reach. */
+  #isWithin(claim: ResourceClaim, node: NodeFacts): boolean {
+    if (this.#gates.has('DRADeviceBindingConditions') && typeof readinessOf(claim, this.overdueMs) === 'string') return false
+    const selector = claim.status?.allocation?.nodeSelector
     return selector === undefined || this.#selects(selector, node)
   }
 
@@ -138,19 +202,27 @@ export class Devices {
 
   // Who has what -------------------------------------------------------------------------------------
 
-  #takenIds(): ReadonlySet<string> {
+  #inUse(): InUse {
     if (this.#taken !== undefined) return this.#taken
     const taken = new Set<string>()
-    for (const { status } of this.claims.values()) for (const id of status === undefined ? [] : idsOf(status.allocation)) taken.add(id)
-    for (const { ids } of this.#promised.values()) for (const id of ids) taken.add(id)
-    this.#taken = taken
-    return taken
+    const shares = new Map<string, Amounts[]>()
+    const count = (allocation: DeviceAllocation | undefined): void => {
+      for (const { driver, pool, device, adminAccess, shareID, consumedCapacity = {} } of allocation?.devices?.results ?? []) {
+        if (adminAccess === true) continue // Devices that are only looked at are nobody's.
+        if (shareID === undefined) taken.add(`${driver}/${pool}/${device}`)
+        else addTo(shares, `${driver}/${pool}/${device}`, consumedCapacity)
+      }
+    }
+    for (const { status } of this.claims.values()) count(status?.allocation)
+    for (const [key, { allocation }] of this.#promised) if (this.claims.get(key)?.status?.allocation === undefined) count(allocation)
+    this.#taken = { taken, shares }
+    return this.#taken
   }
 
   /** Nobody else is offered these devices until the claims say who has them, or the pod was not bound. */
-  promise(pod: string, { claims }: DeviceChoice): void {
+  promise(pod: string, { claims, extended }: DeviceChoice): void {
     for (const { claim, allocation } of claims) {
-      if (allocation !== undefined) this.#promised.set(objectKey(claim.metadata), { pod, ids: idsOf(allocation) })
+      if (allocation !== undefined) this.#promised.set(claim === extended?.claim ? pod : objectKey(claim.metadata), { pod, allocation })
     }
     this.#taken = undefined
   }
@@ -169,8 +241,4 @@ export const isAllReserved = (pod: Pod, { claims }: DeviceChoice): boolean => cl
 
 const revisionOf = ({ metadata }: ResourceClaim): number => Number(metadata.resourceVersion ?? 0)
 
-/** Devices that are only looked at are nobody's. */
-const idsOf = (allocation: DeviceAllocation | undefined): string[] =>
-  (allocation?.devices?.results ?? [])
-    .filter(({ adminAccess }) => adminAccess !== true)
-    .map(({ driver, pool, device }) => `${driver}/${pool}/${device}`)
+const none: readonly never[] = []

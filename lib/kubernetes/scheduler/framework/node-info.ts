@@ -65,6 +65,9 @@ export class NodeInfo {
   }
 }
 
+/** What scores by resources look at. */
+export type NodeAmounts = Pick<NodeInfo, 'facts' | 'requested' | 'nonZeroMilliCpu' | 'nonZeroMemory'>
+
 export function unknownFacts(name: string): NodeFacts {
   return {
     labels: {},

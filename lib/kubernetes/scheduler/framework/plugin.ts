@@ -3,6 +3,7 @@
 // A plugin is a value in plugins/. For each pod it is started once and answers a function for nodes, or undefined if it has
 // nothing to say of this pod (upstream's PreFilter and PreScore with Skip). It keeps no state from pod to pod.
 
+import type { Feature, Gates } from '../../gates/index.js'
 import type { Fields } from '../../object/index.js'
 import type { Cluster } from '../cache/cluster.js'
 import type { NodeFacts, NodeInfo } from './node-info.js'
@@ -42,6 +43,10 @@ export interface Plugin {
   readonly filter?: (pod: PodInfo, cluster: Cluster) => FilterStart | undefined
   readonly score?: (pod: PodInfo, cluster: Cluster, nodes: readonly NodeInfo[]) => NodeScorer | undefined
   readonly weight?: number // Of its score.
+  /** It scores only in clusters that have this feature. */
+  readonly scoreGate?: Feature
+  /** Of DynamicResources: how long devices may take to get ready. */
+  readonly bindingTimeoutMs?: number
   /**
    * What it says of a node depends only on that node, and on what all pods of a batch have in common (`batches.ts`). It is not asked again of
    * a node that has not changed, except for a rejection or a score that is normalized.
@@ -52,7 +57,7 @@ export interface Plugin {
   /** It is a user's, and asked outside of the scheduler's thread. */
   readonly isElsewhere?: true
   /** The same with arguments of a user's (`pluginConfig`); absent: it takes none. */
-  readonly configured?: (args: Fields) => Plugin
+  readonly configured?: (args: Fields, gates: Gates) => Plugin
 }
 
 /** What may make a pod schedulable that was not. */

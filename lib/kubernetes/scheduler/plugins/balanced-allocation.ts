@@ -1,26 +1,34 @@
 // NodeResourcesBalancedAllocation: rather a node whose CPU and memory, or what its arguments name, are then used to the same degree.
 
-import type { NodeInfo } from '../framework/node-info.js'
+import type { NodeAmounts } from '../framework/node-info.js'
 import { type Plugin, scoreMax } from '../framework/plugin.js'
-import type { Resources } from '../framework/resources.js'
+import { noResources, type Resources } from '../framework/resources.js'
 import { amountOf, coreResources, isExtended, weightsOf } from './resource-allocation.js'
+
+const nothing = noResources()
 
 const balanceOf = (resources: readonly string[]): Plugin => ({
   name: 'NodeResourcesBalancedAllocation',
   isLocal: true,
   weight: 1,
   // Pods that request nothing would all go to one node (kubernetes/kubernetes#129138).
-  score: ({ requests }) => {
+  score: (pod, { devices, gates }) => {
+    const { requests } = pod
     if (resources.every(name => amountOf(requests, name) === 0)) return undefined
     const counted = resources.filter(name => !isExtended(name) || amountOf(requests, name) > 0)
-    return { score: node => Math.floor((1 - deviation(sharesOf(requests, node, counted))) * scoreMax) }
+    const balance = (added: Resources, node: NodeAmounts): number => Math.floor((1 - deviation(sharesOf(added, node, counted))) * scoreMax)
+    // Three quarters of the points are for a node whose balance the pod does not change.
+    const score = gates.has('BalancedAllocationByImprovement')
+      ? (node: NodeAmounts) => Math.floor((1.5 * scoreMax + balance(requests, node) - balance(nothing, node)) / 2)
+      : (node: NodeAmounts) => balance(requests, node)
+    return { score: counted.some(isExtended) ? node => score(devices.counted(pod, node)) : score }
   },
   configured: args => balanceOf(weightsOf(args, 1).map(({ name }) => name))
 })
 
 export const balancedAllocation = balanceOf(coreResources.map(({ name }) => name))
 
-function sharesOf(requests: Resources, { facts, requested }: NodeInfo, resources: readonly string[]): number[] {
+function sharesOf(requests: Resources, { facts, requested }: NodeAmounts, resources: readonly string[]): number[] {
   const shares: number[] = []
   for (const name of resources) {
     const capacity = amountOf(facts.allocatable, name)

@@ -1,27 +1,61 @@
-// DynamicResources: a pod goes where devices are that its ResourceClaims have, or can get.
+// DynamicResources: a pod goes where devices are that its ResourceClaims have, or can get, and rather where it gets the first of
+// their alternatives.
 
-import { type Plugin, rejection } from '../framework/plugin.js'
+import type { DeviceChoice } from '../dra/devices.js'
+import type { NodeInfo } from '../framework/node-info.js'
+import { normalizeByMax, type Plugin, PluginFault, rejection } from '../framework/plugin.js'
 
 const filterTimeoutSeconds = 10 // Upstream's; here steps are counted instead.
+const alternativesMax = 8
 
 export const dynamicResources: Plugin = {
   name: 'DynamicResources',
   holds: ({ pod }, { devices }) => typeof devices.madeFor(pod) === 'string',
-  filter: ({ pod }, { devices }) => {
-    if (pod.spec.resourceClaims === undefined || pod.spec.resourceClaims.length === 0) return undefined
-    const claims = devices.claimsOf(pod)
+  filter: (pod, { devices }) => {
+    if (!pod.pod.spec.resourceClaims?.length && devices.classesFor(pod).length === 0) return undefined
+    const claims = devices.claimsOf(pod.pod)
     if (typeof claims === 'string') return { rejected: rejection(claims, false) }
-    if (claims.length === 0) return undefined
+    const leftOver = devices.leftOver(pod)
     return {
       filter: ({ facts }) => {
-        const choice = devices.choose(claims, facts)
+        const choice = leftOver === undefined ? devices.choose(pod, claims, facts) : 'cannot schedule extended resource claim'
         return typeof choice === 'string' ? rejection(choice, false) : undefined
       }
     }
   },
+  weight: 2,
+  scoreGate: 'DRAPrioritizedListScoring',
+  score: (pod, { devices, gates }) => {
+    if (pod.pod.spec.resourceClaims === undefined || !gates.has('DRAPrioritizedListScoring')) return undefined
+    const claims = devices.claimsOf(pod.pod)
+    if (typeof claims === 'string' || !claims.some(({ spec }) => spec.devices?.requests?.some(one => one.firstAvailable))) return undefined
+    const score = ({ facts }: NodeInfo): number => {
+      try {
+        return pointsOf(devices.choose(pod, claims, facts))
+      } catch (error) {
+        if (error instanceof PluginFault) return 0 // Devices changed while extenders were asked. The filter reports it.
+        throw error
+      }
+    }
+    return { score, normalize: scores => normalizeByMax(scores, false) }
+  },
   helpedBy: ({ type }) => type === 'devicesUpdated' || type === 'nodeAdded' || type === 'nodeUpdated',
-  configured: args => {
+  configured: (args, gates) => {
     args.fixed('filterTimeout', [`${filterTimeoutSeconds}s`], 'cannot be changed here')
-    return dynamicResources
+    const bindingTimeoutMs = gates.has('DRADeviceBindingConditions') ? args.duration('bindingTimeout') : undefined
+    if (bindingTimeoutMs === undefined) return dynamicResources
+    if (bindingTimeoutMs < 1000) args.fault('bindingTimeout', 'must be at least 1 second')
+    return { ...dynamicResources, bindingTimeoutMs }
   }
+}
+
+function pointsOf(choice: DeviceChoice | string): number {
+  let points = 0
+  for (const { claim, allocation = claim.status?.allocation } of typeof choice === 'string' ? [] : choice.claims) {
+    for (const { name, firstAvailable = [] } of claim.spec.devices?.requests ?? []) {
+      const place = firstAvailable.findIndex(one => allocation?.devices?.results?.some(({ request }) => request === `${name}/${one.name}`))
+      if (place >= 0) points += alternativesMax - place
+    }
+  }
+  return points
 }

@@ -2,7 +2,7 @@
 // say otherwise.
 
 import type { Fields } from '../../object/index.js'
-import type { NodeFacts, NodeInfo } from '../framework/node-info.js'
+import type { NodeAmounts, NodeFacts, NodeInfo } from '../framework/node-info.js'
 import type { Plugin, Rejection } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
 import type { Resources } from '../framework/resources.js'
@@ -10,10 +10,11 @@ import {
   type AllocationRate,
   allocatedBy,
   coreResources,
+  isExtended,
   leastAllocated,
   mostAllocated,
   type NamedWeight,
-  type ShapePoint,
+  shapeOf,
   weighedResource,
   weightsOf
 } from './resource-allocation.js'
@@ -31,14 +32,26 @@ const fitBy = ({ ignores, ...args }: FitArgs): Plugin => ({
   name: 'NodeResourcesFit',
   isLocal: true,
   weight: 1,
-  filter: pod => {
-    const requests = counted(pod.requests, ignores)
-    return { filter: node => (fits(requests, node) ? undefined : insufficient(requests, node)) }
+  filter: (pod, { devices }) => {
+    const all = counted(pod.requests, ignores)
+    const hasClasses = devices.classesFor(pod).length > 0
+    return {
+      filter: node => {
+        const requests = hasClasses ? without(all, devices.classesFor(pod, node.facts)) : all
+        return fits(requests, node) ? undefined : insufficient(requests, node)
+      }
+    }
   },
-  score: pod => ({ score: scorer(pod, args) }),
-  helpedBy: (event, pod) => {
-    const requests = counted(pod.requests, ignores)
+  score: (pod, { devices }) => {
+    const score = scorer(pod, args)
+    return { score: args.weights.some(({ name }) => isExtended(name)) ? node => score(devices.counted(pod, node)) : score }
+  },
+  helpedBy: (event, pod, { devices }) => {
+    const classes = devices.classesFor(pod)
+    const requests = without(counted(pod.requests, ignores), classes)
     switch (event.type) {
+      case 'devicesUpdated':
+        return classes.length > 0
       case 'podGone':
         return true // It gives back its place among the node's pods, if nothing else.
       case 'podUpdated':
@@ -47,7 +60,7 @@ const fitBy = ({ ignores, ...args }: FitArgs): Plugin => ({
         return fitsEmpty(requests, event.node.facts)
       case 'nodeUpdated': {
         const { allocatable } = event.node.facts
-        return fitsEmpty(requests, event.node.facts) && isLess(event.before.allocatable, allocatable)
+        return fitsEmpty(requests, event.node.facts) && (classes.length > 0 || isLess(event.before.allocatable, allocatable))
       }
       default:
         return false
@@ -65,23 +78,19 @@ function argsOf(args: Fields): FitArgs {
   const type = strategy.text('type', ['LeastAllocated', 'MostAllocated', 'RequestedToCapacityRatio']) || 'LeastAllocated'
   const weights = weightsOf(strategy, 100)
   const ratio = strategy.map('requestedToCapacityRatio')
-  const shape = ratio.maps('shape').map(shapePoint)
+  const shape = shapeOf(ratio)
   ratio.end()
   strategy.end()
   const isRatio = type === 'RequestedToCapacityRatio'
   if (isRatio && shape.length === 0) ratio.fault('shape', 'needs at least one point')
-  if (shape.some(({ utilization }, i) => i > 0 && utilization <= (shape[i - 1] as ShapePoint).utilization))
-    ratio.fault('shape', 'must be sorted by utilization')
   const rate = isRatio ? allocatedBy(shape) : type === 'MostAllocated' ? mostAllocated : leastAllocated
   const ignores = (name: string): boolean => resources.includes(name) || groups.includes(name.split('/')[0] as string)
   return { rate, skipsZero: isRatio, weights, ignores: resources.length + groups.length === 0 ? () => false : ignores }
 }
 
-function shapePoint(fields: Fields): ShapePoint {
-  const point = { utilization: fields.whole('utilization', 0, { min: 0, max: 100 }), score: fields.whole('score', 0, { min: 0, max: 10 }) }
-  fields.end()
-  return point
-}
+/** `classes`: what DynamicResources accounts for. */
+const without = (requests: Resources, classes: readonly (readonly string[])[]): Resources =>
+  counted(requests, name => classes.some(([resource]) => resource === name))
 
 function counted(requests: Resources, ignores: FitArgs['ignores']): Resources {
   if (requests.scalars.size === 0) return requests
@@ -124,7 +133,7 @@ function insufficient(wanted: Resources, { facts, requested, pods }: NodeInfo): 
   return { reasons, resolvable }
 }
 
-function scorer(pod: PodInfo, { rate, skipsZero, weights }: Omit<FitArgs, 'ignores'>): (node: NodeInfo) => number {
+function scorer(pod: PodInfo, { rate, skipsZero, weights }: Omit<FitArgs, 'ignores'>): (node: NodeAmounts) => number {
   const resources = weights.map(({ name, weight }) => weighedResource(name, weight))
   return node => {
     let sum = 0

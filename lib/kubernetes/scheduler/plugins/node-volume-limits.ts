@@ -1,4 +1,5 @@
-// NodeVolumeLimits: a node takes no more volumes of a CSI driver than its CSINode says.
+// NodeVolumeLimits: a node takes no more volumes of a CSI driver than its CSINode says, and none of a driver that it lacks, if the
+// CSIDriver asks for that.
 
 import { type Plugin, rejection } from '../framework/plugin.js'
 import { isAboutStorage } from './volume-binding.js'
@@ -7,11 +8,20 @@ const full = rejection('node(s) exceed max volume count', true)
 
 export const nodeVolumeLimits: Plugin = {
   name: 'NodeVolumeLimits',
-  filter: ({ claims }, { storage }) => {
-    const { attachments } = storage
-    const wanted = claims.length === 0 || !attachments.hasLimits ? new Map<string, string>() : attachments.volumesOf(claims)
-    if (wanted.size === 0) return undefined
-    return { filter: node => (attachments.hasRoom(node, wanted) ? undefined : full) }
+  filter: ({ claims }, { storage: { attachments, capacities }, gates }) => {
+    if (claims.length === 0) return undefined
+    const wanted = attachments.volumesOf(claims)
+    const needed = [...wanted.values()].filter(
+      name => gates.has('VolumeLimitScaling') && capacities.drivers.get(name)?.spec.preventPodSchedulingIfMissing
+    )
+    if (needed.length === 0 && (wanted.size === 0 || !attachments.hasLimits)) return undefined
+    return {
+      filter: node => {
+        const missing = needed.find(driver => !attachments.hasDriver(node.name, driver))
+        if (missing !== undefined) return rejection(`${missing} CSI driver is not installed on the node`, true)
+        return attachments.hasRoom(node, wanted) ? undefined : full
+      }
+    }
   },
   helpedBy: (event, { claims }) => isAboutStorage(event, claims) || (event.type === 'podGone' && event.pod.claims.length > 0)
 }

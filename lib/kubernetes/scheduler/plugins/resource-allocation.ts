@@ -2,7 +2,7 @@
 // resourceAllocationScorer and its strategies).
 
 import type { Fields } from '../../object/index.js'
-import type { NodeInfo } from '../framework/node-info.js'
+import type { NodeAmounts } from '../framework/node-info.js'
 import { scoreMax } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
 import type { Resources } from '../framework/resources.js'
@@ -11,9 +11,9 @@ import type { Resources } from '../framework/resources.js'
 export interface WeighedResource {
   readonly weight: number
   /** 0: it does not count for this pod and node. */
-  capacity(pod: PodInfo, node: NodeInfo): number
+  capacity(pod: PodInfo, node: NodeAmounts): number
   /** With the pod; of CPU and memory also what is assumed of containers that say nothing. */
-  taken(pod: PodInfo, node: NodeInfo): number
+  taken(pod: PodInfo, node: NodeAmounts): number
 }
 
 /** Points from 0 to `scoreMax` for one resource. */
@@ -24,9 +24,24 @@ export const leastAllocated: AllocationRate = (taken, capacity) =>
 
 export const mostAllocated: AllocationRate = (taken, capacity) => Math.floor((Math.min(taken, capacity) * scoreMax) / capacity)
 
-export interface ShapePoint {
+interface ShapePoint {
   readonly utilization: number // 0 to 100.
   readonly score: number // 0 to 10.
+}
+
+/** The `shape` of a plugin's arguments. */
+export function shapeOf(args: Fields): ShapePoint[] {
+  const shape = args.maps('shape').map(fields => {
+    const point = {
+      utilization: fields.whole('utilization', 0, { min: 0, max: 100 }),
+      score: fields.whole('score', 0, { min: 0, max: 10 })
+    }
+    fields.end()
+    return point
+  })
+  if (shape.some(({ utilization }, i) => utilization <= (shape[i - 1]?.utilization ?? -1)))
+    args.fault('shape', 'must be sorted by utilization')
+  return shape
 }
 
 /** Straight lines between these points. */

@@ -1,7 +1,21 @@
-// VolumeBinding: a pod goes where its volumes are, or can be found or made.
+// VolumeBinding: a pod goes where its volumes are, or can be found or made, and rather where most storage is left.
 
 import { type ClusterEvent, type Plugin, rejection } from '../framework/plugin.js'
 import { bindTimeoutMs } from '../volumes/volume-binder.js'
+import { type AllocationRate, allocatedBy, shapeOf } from './resource-allocation.js'
+
+const scoreBy =
+  (rate: AllocationRate): NonNullable<Plugin['score']> =>
+  ({ pod, claims }, { storage, gates }) => {
+    const found = claims.length > 0 && gates.has('StorageCapacityScoring') ? storage.claimsOf(pod) : ''
+    if (typeof found === 'string' || found.delayed.length === 0) return undefined
+    return {
+      score: ({ facts }) => {
+        const points = storage.utilization(found, facts).map(([requested, capacity]) => rate(requested, capacity))
+        return Math.round(points.reduce((sum, one) => sum + one, 0) / (points.length || 1))
+      }
+    }
+  }
 
 export const volumeBinding: Plugin = {
   name: 'VolumeBinding',
@@ -16,10 +30,18 @@ export const volumeBinding: Plugin = {
       }
     }
   },
+  scoreGate: 'StorageCapacityScoring',
+  score: scoreBy(
+    allocatedBy([
+      { utilization: 0, score: 10 },
+      { utilization: 100, score: 0 }
+    ])
+  ),
   helpedBy: (event, { claims }) => isAboutStorage(event, claims) || event.type === 'nodeAdded' || event.type === 'nodeUpdated',
-  configured: args => {
+  configured: (args, gates) => {
     args.fixed('bindTimeoutSeconds', [bindTimeoutMs / 1000], 'cannot be changed here')
-    return volumeBinding
+    const shape = gates.has('StorageCapacityScoring') ? shapeOf(args) : []
+    return shape.length === 0 ? volumeBinding : { ...volumeBinding, score: scoreBy(allocatedBy(shape)) }
   }
 }
 

@@ -8,6 +8,7 @@ import type { Storage } from './storage.js'
 export class Attachments {
   readonly #storage: Storage
   readonly #limits = new Map<string, ReadonlyMap<string, number>>() // By node, by driver.
+  readonly #drivers = new Map<string, CSINode['spec']['drivers']>() // By node.
   readonly #attached = new Map<string, VolumeAttachment>()
 
   constructor(storage: Storage) {
@@ -19,6 +20,7 @@ export class Attachments {
   }
 
   setNode({ metadata, spec }: CSINode): void {
+    this.#drivers.set(metadata.name ?? '', spec.drivers)
     const counts = new Map<string, number>()
     for (const { name = '', allocatable } of spec.drivers ?? []) if (allocatable?.count !== undefined) counts.set(name, allocatable.count)
     if (counts.size > 0) this.#limits.set(metadata.name ?? '', counts)
@@ -26,7 +28,12 @@ export class Attachments {
   }
 
   deleteNode(name: string): void {
+    this.#drivers.delete(name)
     this.#limits.delete(name)
+  }
+
+  hasDriver(node: string, driver: string): boolean {
+    return this.#drivers.get(node)?.some(({ name }) => name === driver) === true
   }
 
   set(attachment: VolumeAttachment): void {

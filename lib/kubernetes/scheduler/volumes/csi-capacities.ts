@@ -8,14 +8,24 @@ export class Capacities {
   readonly known = new Map<string, CSIStorageCapacity>()
 
   /** Whether a volume for that claim can still be made where a node of these labels has it. */
-  hasRoom({ spec }: PersistentVolumeClaim, { provisioner, metadata }: StorageClass, labels: Readonly<Record<string, string>>): boolean {
+  hasRoom(claim: PersistentVolumeClaim, itsClass: StorageClass, labels: Readonly<Record<string, string>>): boolean {
+    return this.roomFor(claim, itsClass, labels) !== undefined
+  }
+
+  /** The first that is large enough, or no capacity if the driver tells of none. Undefined: there is no room. */
+  roomFor(
+    { spec }: PersistentVolumeClaim,
+    { provisioner, metadata }: StorageClass,
+    labels: Readonly<Record<string, string>>
+  ): Pick<CSIStorageCapacity, 'capacity'> | undefined {
     const size = spec.resources?.requests?.storage
-    if (size === undefined || this.drivers.get(provisioner)?.spec.storageCapacity !== true) return true
+    if (size === undefined || this.drivers.get(provisioner)?.spec.storageCapacity !== true) return {}
     const wanted = quantity(size)
-    for (const { storageClassName, capacity, maximumVolumeSize = capacity, nodeTopology } of this.known.values()) {
+    for (const one of this.known.values()) {
+      const { storageClassName, capacity, maximumVolumeSize = capacity, nodeTopology } = one
       if (storageClassName !== metadata.name || maximumVolumeSize === undefined || nodeTopology === undefined) continue
-      if (compareQuantities(quantity(maximumVolumeSize), wanted) >= 0 && matchesLabels(selectorOf(nodeTopology), labels)) return true
+      if (compareQuantities(quantity(maximumVolumeSize), wanted) >= 0 && matchesLabels(selectorOf(nodeTopology), labels)) return one
     }
-    return false
+    return undefined
   }
 }

@@ -2,7 +2,7 @@
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '../../kinds/index.js'
-import { compareQuantities, quantity } from '../../object/index.js'
+import { compareQuantities, quantity, unitValue } from '../../object/index.js'
 import { claimNameOf, classNameOf, isClaimedBy, isDelayed, isFullyBound, keyOf, matchingVolume } from '../../volumes/index.js'
 import type { NodeFacts } from '../framework/node-info.js'
 import { compileRequired, matchesRequired, type RequiredNodeAffinity } from '../framework/node-selector.js'
@@ -73,6 +73,23 @@ export class Storage {
       bind.push({ volume, claim })
     }
     return { bind, provision }
+  }
+
+  /** For each class, the bytes that the claims take of the volumes that they get, or else of the room for new ones. */
+  utilization(claims: PodClaims, node: NodeFacts): (readonly [requested: number, capacity: number])[] {
+    const choice = this.choose(claims, node)
+    if (typeof choice === 'string') return []
+    const sums = new Map<string, readonly [number, number]>()
+    const add = (claim: PersistentVolumeClaim, capacity: string, isShared: boolean): void => {
+      const [requested, before] = sums.get(classNameOf(claim)) ?? [0, 0]
+      sums.set(classNameOf(claim), [requested + unitValue(sizeOf(claim)), (isShared ? 0 : before) + unitValue(quantity(capacity))])
+    }
+    for (const { claim, volume } of choice.bind) add(claim, volume.spec.capacity?.storage ?? '0', false)
+    for (const claim of choice.bind.length > 0 ? [] : choice.provision) {
+      const room = this.capacities.roomFor(claim, this.classes.get(classNameOf(claim)) as StorageClass, node.labels)
+      if (room?.capacity !== undefined) add(claim, room.capacity, true)
+    }
+    return [...sums.values()]
   }
 
   #fits(volume: PersistentVolume, node: NodeFacts): boolean {

@@ -5,10 +5,11 @@
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../../../runtime/std/index.js'
-import { type ResourceQuota, resourceQuotaKind } from '../../../kinds/index.js'
+import { deviceClassKind, podKind, type ResourceQuota, resourceQuotaKind } from '../../../kinds/index.js'
+import { names } from '../../../names/index.js'
 import { type ApiObject, addQuantities, compareQuantities, formatQuantity, quantity, subtractQuantities } from '../../../object/index.js'
-import { countsFor, type Usage, unstated, usageOf } from '../../../usage/index.js'
-import { entriesOf } from '../../storage/lookup.js'
+import { countsFor, extendedUsageOf, type Usage, unstated, usageOf } from '../../../usage/index.js'
+import { cachedEntry, entriesOf } from '../../storage/lookup.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import type { Admission, Plugin, PluginContext, TxnPart } from '../plugin.js'
@@ -79,13 +80,13 @@ const quotasOf = (context: PluginContext, { call }: Admission): readonly Entry[]
 
 /** A new pod may have to say more than it does, even if it takes nothing. */
 const takesAny = (context: PluginContext, admission: Admission): boolean =>
-  isNewPod(admission) || quotasOf(context, admission).some(entry => deltaOf(entry.object() as ResourceQuota, admission).size > 0)
+  isNewPod(admission) || quotasOf(context, admission).some(entry => deltaOf(context, entry.object() as ResourceQuota, admission).size > 0)
 
 function changesOf(context: PluginContext, admission: Admission): readonly Change[] {
   const { format } = context.cache.cacherOf(resourceQuotaKind)
   return quotasOf(context, admission).flatMap(entry => {
     const quota = entry.object() as ResourceQuota
-    const delta = deltaOf(quota, admission)
+    const delta = deltaOf(context, quota, admission)
     if (isDemand(admission)) check(quota, delta, admission)
     if (delta.size === 0) return []
     const used = { ...quota.status?.used }
@@ -98,10 +99,22 @@ function changesOf(context: PluginContext, admission: Admission): readonly Chang
 }
 
 /** How much more of each limited resource it takes than before, or less. */
-function deltaOf(quota: ResourceQuota, { call, object, old }: Admission): Usage {
+function deltaOf(context: PluginContext, quota: ResourceQuota, { call, object, old }: Admission): Usage {
   const { kind } = call.resource
-  const usage = (one: ApiObject | undefined): Usage =>
-    one !== undefined && countsFor(quota, kind, one) ? usageOf(kind, one) : new Map<never, never>()
+  const { gates } = context
+  const usage = (one: ApiObject | undefined): Usage => {
+    if (one === undefined || !countsFor(quota, kind, one)) return new Map()
+    const own = usageOf(kind, one, gates.has('DRAImplicitResourceQuota'))
+    // What a claim took of extended resources depends on its pod and classes at that time: the controller gives it back.
+    if (one === old || kind.schemaName !== names.resourceClaims.schemaName || !gates.has('DRAExtendedResource')) return own
+    const { namespace } = call.target
+    const extended = extendedUsageOf(one, {
+      classes: entriesOf(context, deviceClassKind).map(entry => entry.object()),
+      pod: name => cachedEntry(context, podKind, name, namespace)?.object(),
+      claims: () => entriesOf(context, kind, namespace).map(entry => entry.object())
+    })
+    return new Map([...own, ...extended])
+  }
   const [after, before] = [usage(object), usage(old)]
   const delta = new Map<string, ReturnType<typeof quantity>>()
   const nothing = quantity('0')

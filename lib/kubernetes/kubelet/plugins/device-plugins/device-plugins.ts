@@ -10,6 +10,7 @@ import type { TextFilesProtocol } from '../../../../io/text-files/index.js'
 import { ask, type Flow, open, type Ref, type Running, sleep } from '../../../../runtime/actor/index.js'
 import { setOwn } from '../../../../runtime/std/index.js'
 import type { ClientContext } from '../../../client/index.js'
+import { isClaimed } from '../../../devices/index.js'
 import type { Container, Pod } from '../../../kinds/index.js'
 import { objectsInAll } from '../../static-pods/manifests.js'
 import { PluginCalls } from '../calls.js'
@@ -35,6 +36,8 @@ export interface DevicePluginsOptions {
   readonly root: string
   /** The node's status has something new to say. */
   readonly changed: () => void
+  /** So may the statuses of pods. */
+  readonly healthChanged: () => void
 }
 
 interface Connected {
@@ -161,12 +164,17 @@ export class DevicePlugins implements PluginHandler {
     this.#pool.devices.set(resource, devices)
     this.#save()
     this.#options.changed()
+    this.#options.healthChanged()
   }
 
   // Pods ---------------------------------------------------------------------------------------------------
 
   of(pod: Pod, container: string): readonly Given[] {
     return this.#pool.of(pod, container)
+  }
+
+  isHealthy(resource: string, device: string): boolean {
+    return this.#pool.devices.get(resource)?.get(device) ?? true
   }
 
   /** All devices that are well, whoever has them. */
@@ -191,7 +199,7 @@ export class DevicePlugins implements PluginHandler {
       for (const container of [...initContainers, ...containers]) {
         const isOver = initContainers.includes(container) && container.restartPolicy !== 'Always'
         for (const [resource, count] of this.#pool.wanted(container)) {
-          if (this.#pool.of(pod, container.name).some(one => one.resource === resource)) continue
+          if (isClaimed(pod, resource) || this.#pool.of(pod, container.name).some(one => one.resource === resource)) continue
           const given = yield* this.#give(pod, container.name, resource, count, reusable.get(resource) ?? [])
           if (typeof given === 'string') return given
           const others = (reusable.get(resource) ?? []).filter(id => !given.devices.includes(id))

@@ -3,22 +3,20 @@
 //
 // Guarantee: a pod's containers start only when every driver of its claims has prepared them, and its claims are given back when it has ended.
 
-import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import type { TextFilesProtocol } from '../../../../io/text-files/index.js'
 import { ask, type Flow, type Ref, type Running, sleep } from '../../../../runtime/actor/index.js'
-import { type ApiClient, type ClientContext, resources } from '../../../client/index.js'
-import { claimOf, isReservedFor } from '../../../devices/index.js'
+import { type ApiClient, resources } from '../../../client/index.js'
+import { claimOf, isReservedFor, podClaimsOf } from '../../../devices/index.js'
 import type { Pod, ResourceClaim } from '../../../kinds/index.js'
 import { objectsInAll } from '../../static-pods/manifests.js'
 import { PluginCalls, type PluginMethod } from '../calls.js'
 import { cdiEnvironment } from '../cdi.js'
 import type { Plugin, PluginHandler } from '../registry.js'
+import { DriverHealth, type DriverHealthOptions } from './health.js'
 import { type ClaimAnswers, type ClaimName, driverCodec, driverMethods, driverServices, methodOf, type PreparedDevice } from './messages.js'
 
-export interface DraDriversOptions {
-  readonly ctx: ClientContext
+export interface DraDriversOptions extends DriverHealthOptions {
   readonly client: ApiClient
-  readonly local: Ref<LocalGrpcProtocol>
   readonly files: Ref<TextFilesProtocol>
   readonly node: string
   /** Where its `plugins_registry` is. */
@@ -38,6 +36,7 @@ const simulatedDevices = 'kabuki.dev/devices'
 
 export class DraDrivers implements PluginHandler {
   readonly type = 'DRAPlugin'
+  readonly health: DriverHealth
   readonly #options: DraDriversOptions
   readonly #calls: PluginCalls
   readonly #endpoints = new Map<string, { readonly socket: string; readonly service: string }>() // By driver: the latest that registered.
@@ -46,6 +45,7 @@ export class DraDrivers implements PluginHandler {
 
   constructor(options: DraDriversOptions) {
     this.#options = options
+    this.health = new DriverHealth(options)
     this.#calls = new PluginCalls(options.local, driverCodec)
   }
 
@@ -53,6 +53,7 @@ export class DraDrivers implements PluginHandler {
     const service = driverServices.find(one => versions.includes(one))
     if (service === undefined) return `plugin ${name} offers ${versions.join(', ') || 'nothing'}: ${driverServices[0]} is needed`
     this.#endpoints.set(name, { socket: endpoint, service })
+    this.health.follow(name, endpoint, versions)
     this.#wipes.get(name)?.cancel()
     this.#wipes.delete(name)
     return ''
@@ -61,6 +62,7 @@ export class DraDrivers implements PluginHandler {
   gone({ name }: Plugin): undefined {
     const { ctx, client, node } = this.#options
     this.#endpoints.delete(name)
+    this.health.forget(name)
     const wipe = function* (): Flow<void> {
       yield* sleep('real', wipeMs)
       yield* client.deleteCollection(resources.resourceSlices, { fieldSelector: `spec.driver=${name},spec.nodeName=${node}` })
@@ -73,7 +75,7 @@ export class DraDrivers implements PluginHandler {
    * they are to be given back in any case.
    */
   *prepare(pod: Pod, runs = false): Flow<string | undefined> {
-    for (const entry of pod.spec.resourceClaims ?? []) {
+    for (const entry of podClaimsOf(pod)) {
       const named = claimOf(pod, entry)
       if ('fault' in named) return named.fault
       if (named.name === undefined) continue
@@ -112,6 +114,7 @@ export class DraDrivers implements PluginHandler {
       const made = yield* this.#claims(driver, driverMethods.prepare, entry.claim)
       if (typeof made === 'string') return made
       entry.devices.set(driver, made.devices ?? [])
+      if (runs) this.#options.healthChanged()
     }
     return undefined
   }

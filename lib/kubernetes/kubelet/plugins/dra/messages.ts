@@ -31,6 +31,15 @@ export interface ClaimAnswers {
   }[]
 }
 
+export interface HealthReport {
+  readonly devices: readonly {
+    readonly device?: { readonly poolName: string; readonly deviceName: string }
+    readonly health: number
+    readonly timeoutSeconds: number
+    readonly message: string
+  }[]
+}
+
 const messages: Messages = {
   Nothing: [],
   PluginInfo: [text(1, 'type'), text(2, 'name'), text(3, 'endpoint'), text(4, 'supportedVersions', 1)],
@@ -41,6 +50,9 @@ const messages: Messages = {
   Prepared: [parts(1, 'devices', 'Device'), text(2, 'error')],
   PreparedOf: [text(1, 'key'), part(2, 'value', 'Prepared')],
   PreparedClaims: [parts(1, 'claims', 'PreparedOf')],
+  DeviceName: [text(1, 'poolName'), text(2, 'deviceName')],
+  Health: [part(1, 'device', 'DeviceName'), [2, 'health', 'enum', 0], [4, 'timeoutSeconds', 'int64', 0], text(5, 'message')],
+  HealthReport: [parts(1, 'devices', 'Health')],
   Unprepared: [text(1, 'error')],
   UnpreparedOf: [text(1, 'key'), part(2, 'value', 'Unprepared')],
   UnpreparedClaims: [parts(1, 'claims', 'UnpreparedOf')]

@@ -1,0 +1,36 @@
+// Rule condition: what a DeviceTaintRule's status says of its evictions, in upstream's words. Pure.
+
+import type { Pod } from '../../kinds/index.js'
+import type { Condition } from '../../object/index.js'
+
+export const evictionInProgress = 'EvictionInProgress'
+
+interface Progress {
+  /** Devices that the rule selects. */
+  readonly published: number
+  readonly allocated: number
+  /** Those that have to go, or would if the effect were NoExecute. */
+  readonly pods: readonly Pod[]
+  readonly evicted: number
+}
+
+const counted = (count: number, one: string, many = `${one}s`): string => `${count} ${count === 1 ? one : many}`
+
+export function ruleCondition(effect: string | undefined, { published, allocated, pods, evicted }: Progress): Condition {
+  const where = counted(new Set(pods.map(({ metadata }) => metadata.namespace)).size, 'namespace', 'different namespaces')
+  const condition = (reason: string, ...sentences: string[]): Condition => {
+    if (evicted > 0) sentences.push(`${counted(evicted, 'pod')} evicted since starting the controller.`)
+    return { type: evictionInProgress, status: reason === 'PodsPendingEviction' ? 'True' : 'False', reason, message: sentences.join(' ') }
+  }
+  if (effect === 'None') {
+    return condition(
+      'NoEffect',
+      `${counted(published, 'published device')} selected. ${counted(allocated, 'allocated device')} selected.`,
+      `${counted(pods.length, 'pod')} would be evicted in ${where} if the effect was NoExecute.`,
+      'This information will not be updated again. Recreate the DeviceTaintRule to trigger an update.'
+    )
+  }
+  if (effect !== 'NoExecute') return condition('OtherEffect', 'Eviction only happens for the NoExecute effect.')
+  if (pods.length === 0) return condition(evicted > 0 ? 'Completed' : 'NotStarted')
+  return condition('PodsPendingEviction', `${counted(pods.length, 'pod needs', 'pods need')} to be evicted in ${where}.`)
+}

@@ -1,0 +1,120 @@
+// DriverHealth: what DRA drivers report of the health of their devices (the service DRAResourceHealth).
+//
+// Guarantee: a report counts until its timeout, or until its stream ends. Then the device's health is unknown.
+
+import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
+import { type Flow, open, type Ref, type Running, sleep } from '../../../../runtime/actor/index.js'
+import type { ClientContext } from '../../../client/index.js'
+import type { Gates } from '../../../gates/index.js'
+import { byteLength } from '../../../object/index.js'
+import { driverCodec, type HealthReport } from './messages.js'
+
+export interface DriverHealthOptions {
+  readonly ctx: ClientContext
+  readonly local: Ref<LocalGrpcProtocol>
+  readonly gates: Gates
+  readonly healthChanged: () => void
+}
+
+interface Health {
+  readonly health: string
+  readonly message?: string
+}
+
+/** By `pool/device`. */
+type Reports = Map<string, { readonly state: Health; readonly untilMs: number }>
+
+const services = ['v1.DRAResourceHealth', 'v1alpha1.DRAResourceHealth']
+const healths = ['Unknown', 'Healthy', 'Unhealthy']
+const defaultTimeoutSeconds = 30
+const retryMs = 5_000
+const expiryLookMs = 1_000
+const devicesMax = 10_000 // Of one driver.
+const messageBytesMax = 1024
+
+export class DriverHealth {
+  readonly #options: DriverHealthOptions
+  readonly #drivers = new Map<string, { readonly reports: Reports; readonly run: Running }>()
+
+  constructor(options: DriverHealthOptions) {
+    this.#options = options
+  }
+
+  of(driver: string, pool: string, device: string): Health {
+    return this.#drivers.get(driver)?.reports.get(`${pool}/${device}`)?.state ?? { health: 'Unknown' }
+  }
+
+  /** `offered`: the services that the driver has registered with. */
+  follow(driver: string, socket: string, offered: readonly string[]): void {
+    const { ctx, gates } = this.#options
+    this.forget(driver)
+    const service = gates.has('DRAAdvertisedHealthService') ? services.find(one => offered.includes(one)) : services.at(-1)
+    if (service === undefined || !gates.has('ResourceHealthStatus')) return
+    const reports: Reports = new Map()
+    this.#drivers.set(driver, { reports, run: ctx.run(this.#watch(socket, `/${service}/NodeWatchResources`, reports)) })
+  }
+
+  forget(driver: string): void {
+    this.#drivers.get(driver)?.run.cancel()
+    if (this.#drivers.delete(driver)) this.#options.healthChanged()
+  }
+
+  *#watch(socket: string, method: string, reports: Reports): Flow<void> {
+    const { ctx, local } = this.#options
+    for (; ; yield* sleep('real', retryMs)) {
+      const opened = yield* open(local, retryMs, 'follow', { socket, method, message: new Uint8Array() })
+      if (!opened.ok) continue
+      const expiry = ctx.run(this.#expire(reports))
+      try {
+        for (;;) {
+          const batch = yield* opened.value.next()
+          if (batch.kind === 'end' || batch.kind === 'failed') break
+          if (batch.kind === 'items') for (const item of batch.items) this.#note(reports, driverCodec.decode('HealthReport', item))
+        }
+      } catch (error) {
+        ctx.log('health report is unreadable', { socket, why: String(error) })
+      } finally {
+        expiry.cancel()
+        opened.value.close()
+      }
+      this.#drop(reports, Infinity)
+    }
+  }
+
+  #note(reports: Reports, { devices }: HealthReport): void {
+    const { ctx, gates, healthChanged } = this.#options
+    let isChanged = false
+    for (const { device, health, timeoutSeconds, message } of devices) {
+      const key = `${device?.poolName}/${device?.deviceName}`
+      const old = reports.get(key)?.state
+      if (old === undefined && reports.size >= devicesMax) continue
+      const state: Health = {
+        health: healths[health] ?? 'Unknown',
+        ...(message && gates.has('ResourceHealthStatusMessage') && { message: shortened(message) })
+      }
+      reports.set(key, { state, untilMs: ctx.nowMs + (timeoutSeconds > 0 ? timeoutSeconds : defaultTimeoutSeconds) * 1000 })
+      isChanged ||= old?.health !== state.health || old.message !== state.message
+    }
+    if (isChanged) healthChanged()
+  }
+
+  *#expire(reports: Reports): Flow<void> {
+    for (; ; yield* sleep('real', expiryLookMs)) this.#drop(reports, this.#options.ctx.nowMs)
+  }
+
+  #drop(reports: Reports, nowMs: number): void {
+    const before = reports.size
+    for (const [key, { untilMs }] of reports) if (untilMs < nowMs) reports.delete(key)
+    if (reports.size < before) this.#options.healthChanged()
+  }
+}
+
+function shortened(message: string): string {
+  if (byteLength(message) <= messageBytesMax) return message
+  let kept = ''
+  for (const character of message) {
+    if (byteLength(`${kept}${character}...`) > messageBytesMax) break
+    kept += character
+  }
+  return `${kept}...`
+}

@@ -1,0 +1,31 @@
+// Device health: `allocatedResourcesStatus` of containers, from what device plugins and DRA drivers report. Simulated devices have none.
+
+import { claimOf } from '../../devices/index.js'
+import type { ContainerStatus, Pod, PodStatus } from '../../kinds/index.js'
+import type { NodeHost } from '../pod-host.js'
+
+export function withDeviceHealth({ gates, draDrivers, devicePlugins }: NodeHost, pod: Pod, status: PodStatus): PodStatus {
+  if (!draDrivers || !devicePlugins || !status.containerStatuses || !gates.has('ResourceHealthStatus')) return status
+  const containerStatuses = status.containerStatuses.map((container): ContainerStatus => {
+    const found: NonNullable<ContainerStatus['allocatedResourcesStatus']> = devicePlugins
+      .of(pod, container.name)
+      .map(({ resource, devices }) => ({
+        name: resource,
+        resources: devices.map(id => ({ resourceID: id, health: devicePlugins.isHealthy(resource, id) ? 'Healthy' : 'Unhealthy' }))
+      }))
+    for (const { name, request } of pod.spec.containers.find(one => one.name === container.name)?.resources?.claims ?? []) {
+      const named = claimOf(pod, pod.spec.resourceClaims?.find(one => one.name === name) ?? { name })
+      const devices = 'fault' in named ? [] : draDrivers.devicesOf(pod.metadata.namespace ?? '', named.name ?? '', request)
+      const byId = devices.map(({ driver, device: { cdiDeviceIds, poolName, deviceName } }) => {
+        const resourceID = cdiDeviceIds[0] ?? `${driver}/${poolName}/${deviceName}`
+        return [resourceID, { resourceID, ...draDrivers.health.of(driver, poolName, deviceName) }] as const
+      })
+      if (byId.length > 0) found.push({ name: `claim:${name}${request ? `/${request}` : ''}`, resources: [...new Map(byId).values()] })
+    }
+    // The devices of a pod that has ended are given back. Its status keeps their last health.
+    const last = pod.status?.containerStatuses?.find(one => one.name === container.name)?.allocatedResourcesStatus
+    const allocatedResourcesStatus = found.length > 0 ? found : last
+    return allocatedResourcesStatus === undefined ? container : { ...container, allocatedResourcesStatus }
+  })
+  return { ...status, containerStatuses }
+}

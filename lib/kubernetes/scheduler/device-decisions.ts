@@ -1,0 +1,39 @@
+// Device decisions: what a decision says of a pod's devices, when it has a node (upstream's Reserve) and when it has none (PostFilter).
+
+import type { Cluster } from './cache/cluster.js'
+import type { UnschedulableDecision } from './decision.js'
+import { hasBindingConditions } from './dra/binding-conditions.js'
+import type { DeviceBinding } from './dra/device-binder.js'
+import { isAllReserved, notThere } from './dra/devices.js'
+import type { Diagnosis } from './framework/diagnosis.js'
+import type { NodeFacts } from './framework/node-info.js'
+import type { PodInfo } from './framework/pod-info.js'
+
+/** Undefined: all devices are the pod's, or it has none. */
+export function promiseDevices({ devices, gates }: Cluster, pod: PodInfo, node: NodeFacts, timeoutMs: number): DeviceBinding | undefined {
+  if (pod.pod.spec.resourceClaims === undefined && devices.classesFor(pod).length === 0) return undefined
+  const claims = devices.claimsOf(pod.pod)
+  const choice = typeof claims === 'string' ? '' : devices.choose(pod, claims, node)
+  if (typeof choice === 'string') return undefined
+  const waits =
+    gates.has('DRADeviceBindingConditions') &&
+    choice.claims.some(({ claim, allocation }) => hasBindingConditions(allocation ?? claim.status?.allocation))
+  if (!waits && isAllReserved(pod.pod, choice)) return undefined
+  devices.promise(pod.uid, choice)
+  return waits ? { ...choice, timeoutMs } : choice
+}
+
+type Freeing = Pick<UnschedulableDecision, 'idleClaim' | 'isLeftOver' | 'message'>
+
+/** The claim that keeps the pod from nodes and that nobody else uses, if there is one, and upstream's words for it. */
+export function claimToFree(cluster: Cluster, pod: PodInfo, { rejections, plugins, refusal }: Diagnosis): Freeing {
+  const { devices, gates } = cluster
+  const none = (message: string): Freeing => ({ message: gates.has('RevisedPostFilterMessages') ? '' : message })
+  if (refusal !== undefined || (!pod.pod.spec.resourceClaims?.length && devices.classesFor(pod).length === 0))
+    return none('no new claims to deallocate')
+  const leftOver = devices.leftOver(pod)
+  if (leftOver !== undefined) return { idleClaim: leftOver, isLeftOver: true, message: 'deletion of ResourceClaim completed' }
+  const nodes = [...rejections].flatMap(([name, { reasons }]) => (reasons.includes(notThere) && cluster.node(name)?.facts) || [])
+  const idleClaim = plugins.has('DynamicResources') ? devices.idle(pod.pod, nodes) : undefined
+  return idleClaim === undefined ? none('still not schedulable') : { idleClaim, message: 'deallocation of ResourceClaim completed' }
+}

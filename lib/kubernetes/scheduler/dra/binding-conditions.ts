@@ -1,0 +1,24 @@
+// Binding conditions: devices that their driver must report as ready before a pod is bound. Pure.
+
+import type { DeviceAllocation, ResourceClaim } from '../../kinds/index.js'
+import { field, findCondition, parseTime } from '../../object/index.js'
+
+export const defaultBindingTimeoutMs = 600_000
+
+export const hasBindingConditions = (allocation: DeviceAllocation | undefined): boolean =>
+  allocation?.devices?.results?.some(({ bindingConditions }) => bindingConditions?.length) === true
+
+/** Whether all its devices are ready, or why they will not be. `overdueMs`: what was allocated before then has taken too long. */
+export function readinessOf({ metadata, status }: ResourceClaim, overdueMs: number): boolean | string {
+  for (const { bindingConditions = [], bindingFailureConditions = [], ...result } of status?.allocation?.devices?.results ?? []) {
+    const reported = status?.devices?.find(one => (['driver', 'pool', 'device', 'shareID'] as const).every(key => one[key] === result[key]))
+    const holding = reported?.conditions?.filter(one => one.status === 'True')
+    const failure = holding?.find(({ type }) => bindingFailureConditions.includes(type))
+    if (failure !== undefined)
+      return `device binding failed: claim=${metadata.name}, reason=${failure.reason}, message=${field.quote(failure.message ?? '')}`
+    if (bindingConditions.every(type => findCondition(holding, type))) continue
+    const allocatedMs = parseTime(status?.allocation?.allocationTimestamp ?? '') ?? Infinity
+    return allocatedMs < overdueMs && `device binding timeout: claim=${metadata.name}`
+  }
+  return true
+}

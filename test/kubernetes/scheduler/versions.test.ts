@@ -1,0 +1,70 @@
+// What the scheduler's plugins do otherwise since 1.35 to 1.37.
+
+import t from 'tap'
+import { gatesOf, type KubernetesVersion } from '../../../lib/kubernetes/gates/index.js'
+import { readinessOf } from '../../../lib/kubernetes/scheduler/dra/binding-conditions.js'
+import { Cluster, defaultPlugins, nodeRejects, schedulerSettings } from '../../../lib/kubernetes/scheduler/index.js'
+import { scoreNodes } from '../../../lib/kubernetes/scheduler/schedule.js'
+import { info, node, pod } from './fixtures.js'
+
+const user = info(pod('p', { requests: { cpu: '2' }, spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }] } }))
+
+function clusterOf(kubernetesVersion: KubernetesVersion): Cluster {
+  const cluster = new Cluster(gatesOf({ kubernetesVersion }))
+  const { classes, claims, capacities, attachments } = cluster.storage
+  classes.set('s', { metadata: { name: 's' }, provisioner: 'csi', volumeBindingMode: 'WaitForFirstConsumer' } as never)
+  claims.set('default/c', {
+    metadata: { name: 'c' },
+    spec: { storageClassName: 's', resources: { requests: { storage: '1Gi' } } }
+  } as never)
+  capacities.drivers.set('csi', { spec: { storageCapacity: true, preventPodSchedulingIfMissing: true } } as never)
+  attachments.setNode({ metadata: { name: 'a' }, spec: { drivers: [{ name: 'csi' }] } } as never)
+  for (const [name, capacity] of Object.entries({ a: '2Gi', b: '10Gi' })) {
+    cluster.setNode(node(name))
+    capacities.known.set(name, {
+      storageClassName: 's',
+      capacity,
+      nodeTopology: { matchLabels: { 'kubernetes.io/hostname': name } }
+    } as never)
+  }
+  return cluster
+}
+
+t.test('scores, and nodes without the driver', async t => {
+  const rows = [
+    ['1.35', '75,75', '0,0', ','],
+    ['1.36', '62,62', '0,0', ','],
+    ['1.37', '62,62', '50,90', ',csi CSI driver is not installed on the node']
+  ] as const
+  for (const [version, ...wanted] of rows) {
+    const cluster = clusterOf(version)
+    const scores = (name: string) =>
+      scoreNodes(
+        user,
+        cluster,
+        cluster.nodes,
+        defaultPlugins.filter(one => one.name === name)
+      ).join()
+    const rejections = cluster.nodes.map(one => nodeRejects(user, one, cluster)?.reasons).join()
+    t.strictSame([scores('NodeResourcesBalancedAllocation'), scores('VolumeBinding'), rejections], wanted, version)
+  }
+})
+
+t.test('arguments need their gates', async t => {
+  const pluginConfig = [
+    { name: 'DynamicResources', args: { bindingTimeout: '5s' } },
+    { name: 'VolumeBinding', args: { shape: [{ utilization: 0, score: 0 }] } }
+  ]
+  const file = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration', profiles: [{ pluginConfig }] }
+  const read = (['1.35', '1.36', '1.37'] as const).map(kubernetesVersion => schedulerSettings(file, [], gatesOf({ kubernetesVersion })))
+  t.strictSame(
+    read.map(one => (one.ok ? 0 : one.faults.length)),
+    [2, 1, 0]
+  )
+})
+
+t.test('binding conditions time out', async t => {
+  const allocation = { allocationTimestamp: '1970-01-01T00:00:05Z', devices: { results: [{ bindingConditions: ['Ready'] }] } }
+  const claim = { metadata: { name: 'c' }, status: { allocation } } as never
+  t.strictSame([readinessOf(claim, 5000), readinessOf(claim, 5001)], [false, 'device binding timeout: claim=c'])
+})
