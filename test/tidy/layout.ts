@@ -124,9 +124,9 @@ export const layout: Readonly<Record<string, Folder>> = {
 
   'lib/kubernetes/gates': { imports: ['lib/runtime/std'] },
   'lib/kubernetes/names': { imports: [] },
-  'lib/kubernetes/object': { imports: ['lib/runtime/std'] },
+  'lib/kubernetes/object': { imports: ['lib/runtime/std'], types: ['lib/kubernetes/gates'] },
   'lib/kubernetes/yaml': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['yaml'] },
-  'lib/kubernetes/cel': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['re2js'] },
+  'lib/kubernetes/cel': { imports: ['lib/runtime/std', ...of('kubernetes', 'gates object')], packages: ['re2js'] },
   'lib/kubernetes/openapi': { imports: ['lib/runtime/std', 'lib/runtime/protobuf', ...of('kubernetes', 'names object')] },
   'lib/kubernetes/exec': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/usage': { imports: ['lib/kubernetes/object'] },

@@ -52,7 +52,7 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   const store = new StoreClient(options.stores, ctx, options.findStores, transformer)
   const metrics = new Metrics()
   const storage: Storage = { ...reader, store, transformer, metrics, ages: isShared ? new RevisionAges() : undefined }
-  const scheme: Scheme = { ...reader, kubeletClient, schemas: schemas.schemas, decoders, definitions: new CrdRegistry(catalogue) }
+  const scheme: Scheme = { ...reader, kubeletClient, schemas: schemas.schemas, decoders, definitions: new CrdRegistry(catalogue, gates) }
 
   const signingKey = signingKeyPem === undefined ? undefined : new SigningKey(ctx, signingKeyPem)
   const listedTokens = new Map(options.listedTokens?.map(({ token, user }) => [token, user]))

@@ -1,5 +1,6 @@
 // Compile: from a text to a program, or why not, as upstream says it.
 
+import { type Gates } from '../gates/index.js'
 import { type Checked, check, type Messages, type Variables } from './checking/checker.js'
 import { literalFaults } from './checking/literals.js'
 import type { Type } from './checking/typing.js'
@@ -31,6 +32,8 @@ export interface Purpose {
   readonly messages?: Messages
   /** `cel.bind(name, value, expression)` may be said. */
   readonly hasBindings?: boolean
+  /** They limit the functions of a new expression. Absent: it is stored, and may use all. */
+  readonly gates?: Gates | undefined
 }
 
 export function compileExpression(source: string, purpose: Purpose): CompileResult {
@@ -42,10 +45,10 @@ export function compileExpression(source: string, purpose: Purpose): CompileResu
   }
 }
 
-function compile(source: string, { variables, gives, sizeAt, messages, hasBindings = false }: Purpose): CompileResult {
-  const read = readExpression(source, hasBindings)
+function compile(source: string, { variables, gives, sizeAt, messages, hasBindings = false, gates }: Purpose): CompileResult {
+  const read = readExpression(source, hasBindings, gates)
   if (typeof read === 'string') return { ok: false, fault: `compilation failed: ${read}` }
-  const { checked, faults } = check(read, variables, messages)
+  const { checked, faults } = check(read, variables, messages, gates)
   const all = faults.length > 0 ? faults : literalFaults(checked)
   if (all.length > 0) return { ok: false, fault: `compilation failed: ${formatFaults(source, all)}` }
   if (gives !== undefined && checked.type.kind !== gives) {
@@ -57,9 +60,9 @@ function compile(source: string, { variables, gives, sizeAt, messages, hasBindin
   return { ok: true, compiled: { program, type: checked.type, costMax: estimateCost(checked, sizeAt), variables: checked.variables } }
 }
 
-function readExpression(source: string, hasBindings: boolean): Expression | string {
+function readExpression(source: string, hasBindings: boolean, gates: Gates | undefined): Expression | string {
   try {
-    return parse(source, hasBindings)
+    return parse(source, hasBindings, gates)
   } catch (error) {
     if (error instanceof SyntaxFault) return formatFaults(source, [error.fault])
     throw error

@@ -1,6 +1,7 @@
 // Definition: whether the rules of a definition may stand: what they say, that they compile, and what they can cost together
 // (apiextensions, pkg/apis/apiextensions/validation).
 
+import { type Gates } from '../gates/index.js'
 import { type FieldError, field } from '../object/index.js'
 import { parseFieldPath } from './field-path.js'
 import { costFault, definitionCostMax, ruleCostMax, timesAtMost } from './limits.js'
@@ -23,12 +24,12 @@ interface Place {
 }
 
 /** Of a schema that is valid otherwise. `path`: where it stands. */
-export function definitionFaults(schema: RuleSchema, path: string): readonly FieldError[] {
+export function definitionFaults(schema: RuleSchema, path: string, gates?: Gates): readonly FieldError[] {
   const review = new Review()
   const places = [...placesOf({ schema, path, isRoot: true, countMax: 1, uncorrelated: undefined })]
   for (const place of places) for (const [index, rule] of rulesAt(place).entries()) review.read(rule, place, index)
   if (review.faults.length > 0) return review.faults
-  for (const place of places) for (const [index, rule] of rulesAt(place).entries()) review.compile(rule, place, index)
+  for (const place of places) for (const [index, rule] of rulesAt(place).entries()) review.compile(rule, place, index, gates)
   review.addUp(path)
   return review.faults
 }
@@ -77,9 +78,9 @@ class Review {
     }
   }
 
-  compile(text: RuleText, { schema, path, isRoot, countMax, uncorrelated }: Place, index: number): void {
+  compile(text: RuleText, { schema, path, isRoot, countMax, uncorrelated }: Place, index: number, gates?: Gates): void {
     const own = `${path}.x-kubernetes-validations[${index}]`
-    const result = compileRule({ schema, rule: text, isObject: isRoot, path: own })
+    const result = compileRule({ schema, rule: text, isObject: isRoot, path: own, gates })
     if (!result.ok) {
       this.faults.push(...result.faults)
       return

@@ -2,6 +2,7 @@
 //
 // Rules are compiled when an object first has a value that they are about: a definition may have hundreds, and an object few of their parts.
 
+import { type Gates } from '../gates/index.js'
 import { getOwn } from '../../runtime/std/index.js'
 import { deepEqual, type FieldError, field, isMap, writeJson } from '../object/index.js'
 import { compileRule, type Rule } from './rule.js'
@@ -27,8 +28,8 @@ export interface ObjectRules {
 }
 
 /** Undefined: the schema has no rules. */
-export function rulesOf(schema: RuleSchema): ObjectRules | undefined {
-  const node = nodeOf(schema, true)
+export function rulesOf(schema: RuleSchema, gates?: Gates): ObjectRules | undefined {
+  const node = nodeOf(schema, true, gates)
   if (node === undefined) return undefined
   return {
     evaluate: ({ object, old, budget, path = '' }) => {
@@ -48,8 +49,8 @@ interface Node {
   readonly items: Node | undefined
 }
 
-function nodeOf(schema: RuleSchema, isObject: boolean): Node | undefined {
-  const part = (inner: RuleSchema | undefined): Node | undefined => (inner === undefined ? undefined : nodeOf(inner, false))
+function nodeOf(schema: RuleSchema, isObject: boolean, gates: Gates | undefined): Node | undefined {
+  const part = (inner: RuleSchema | undefined): Node | undefined => (inner === undefined ? undefined : nodeOf(inner, false, gates))
   const fields = new Map<string, Node>()
   for (const [name, property] of Object.entries(schema.properties ?? {})) {
     const node = part(property)
@@ -61,7 +62,7 @@ function nodeOf(schema: RuleSchema, isObject: boolean): Node | undefined {
   let compiled: readonly (Rule | readonly FieldError[])[] | undefined
   const compile = () =>
     texts.map(rule => {
-      const result = compileRule({ schema, rule, isObject })
+      const result = compileRule({ schema, rule, isObject, gates })
       return result.ok ? result.rule : result.faults
     })
   return { schema, fields, values, items, rules: () => (compiled ??= compile()) }

@@ -3,6 +3,7 @@
 // Guarantee: an evaluation ends, at the latest when its cost is spent, and then it has a fault: what is too costly is never let through. Nothing but its
 // arguments decides the result.
 
+import { defaultGates, type Gates } from '../gates/index.js'
 import { type FieldError, field } from '../object/index.js'
 import { optionalOf } from './checking/typing.js'
 import { type Compiled, compileExpression, type Purpose } from './compile.js'
@@ -18,6 +19,7 @@ export interface RuleRequest {
   /** Of what the rule stands at. */
   readonly schema: RuleSchema
   readonly rule: RuleText
+  readonly gates?: Gates | undefined
   /** Whether that is a whole object, with a kind and a name. */
   readonly isObject?: boolean
   /** Where the rule stands, for its faults: `….x-kubernetes-validations[0]`. */
@@ -56,7 +58,7 @@ export interface Answer {
   readonly budget: number
 }
 
-export function compileRule({ schema, rule, isObject = false, path = '' }: RuleRequest): RuleResult {
+export function compileRule({ schema, rule, isObject = false, path = '', gates = defaultGates }: RuleRequest): RuleResult {
   const invalid = (name: string, detail: string): RuleResult => ({
     ok: false,
     faults: [field.invalid(field.child(path, name), printed(rule), detail)]
@@ -65,14 +67,14 @@ export function compileRule({ schema, rule, isObject = false, path = '' }: RuleR
   if (declaration === undefined) return invalid('rule', 'unable to convert structural schema to CEL declarations')
   const { type } = declaration
   const oldSelf = rule.optionalOldSelf === true ? optionalOf(type) : type
-  const purpose: Omit<Purpose, 'gives'> = { variables: { self: type, oldSelf }, sizeAt: steps => sizeWithin(declaration, steps) }
+  const purpose: Omit<Purpose, 'gives'> = { variables: { self: type, oldSelf }, gates, sizeAt: steps => sizeWithin(declaration, steps, gates.has('CELBoundedNames')) }
   const compiled = compileExpression(rule.rule, { ...purpose, gives: 'bool' })
   if (!compiled.ok) return invalid('rule', compiled.fault)
   const { messageExpression = '' } = rule
   const message = messageExpression === '' ? undefined : compileExpression(messageExpression, { ...purpose, gives: 'string' })
   if (message?.ok === false) return invalid('messageExpression', `messageExpression ${message.fault}`)
   const countMax = Math.floor(requestBytesMax / (declaration.bytesMin + 1))
-  return { ok: true, rule: new CompiledRule({ schema, rule, isObject }, compiled.compiled, message?.compiled, countMax) }
+  return { ok: true, rule: new CompiledRule({ schema, rule, isObject, gates }, compiled.compiled, message?.compiled, countMax) }
 }
 
 /** As upstream's errors show a rule: by the names of its Go fields. */
@@ -102,13 +104,15 @@ class CompiledRule implements Rule {
   readonly #schema: RuleSchema
   readonly #text: RuleText
   readonly #isObject: boolean
+  readonly #gates: Gates | undefined
   readonly #rule: Compiled
   readonly #message: Compiled | undefined
 
-  constructor({ schema, rule, isObject = false }: RuleRequest, compiled: Compiled, message: Compiled | undefined, countMax: number) {
+  constructor({ schema, rule, isObject = false, gates }: RuleRequest, compiled: Compiled, message: Compiled | undefined, countMax: number) {
     this.#schema = schema
     this.#text = rule
     this.#isObject = isObject
+    this.#gates = gates
     this.#rule = compiled
     this.#message = message
     this.isTransition = compiled.variables.has('oldSelf')
@@ -129,7 +133,7 @@ class CompiledRule implements Rule {
     })
     if (budget <= 0) return failed(`validation failed due to ${outOfBudget}`, -1)
     const variables = this.#variables(self, hasOld ? oldSelf : undefined)
-    const { value, cost, isTooCostly } = evaluate(this.#rule, variables)
+    const { value, cost, isTooCostly } = evaluate(this.#rule, variables, this.#gates)
     const left = budget - cost
     if (left < 0) return failed(`validation failed due to ${outOfBudget}`, -1)
     const said = this.#text.message?.trim() || this.#text.rule.trim()
@@ -142,7 +146,7 @@ class CompiledRule implements Rule {
       const detail = 'call arguments did not match a supported operator, function or macro signature for rule'
       return failed(isMismatch ? `'${value.text}': ${detail}: ${said}` : `${value.text} evaluating rule: ${said}`, left)
     }
-    return value === true ? { isBroken: false, budget: left } : this.#broken({ budget: left, path }, variables)
+    return value === true ? { isBroken: false, budget: left } : this.#broken({ self, budget: left, path }, variables)
   }
 
   #variables(self: unknown, oldSelf: unknown): Readonly<Record<string, Value>> {
@@ -154,28 +158,33 @@ class CompiledRule implements Rule {
     return { ...own, oldSelf: oldSelf === undefined ? nothing : new Optional(read(oldSelf)) }
   }
 
-  #broken({ budget, path = '' }: Omit<Question, 'self'>, variables: Readonly<Record<string, Value>>): Answer {
+  #broken({ self, budget, path = '' }: Question, variables: Readonly<Record<string, Value>>): Answer {
     const { message = '', rule, reason, fieldPath = '' } = this.#text
     const below = fieldPath === '' ? undefined : parseFieldPath(fieldPath, this.#schema)
     const place = below === undefined ? path : field.child(path, below)
-    const spoken = this.#message === undefined ? undefined : evaluateMessage(this.#message, variables, budget)
+    const spoken = this.#message === undefined ? undefined : evaluateMessage(this.#message, variables, budget, this.#gates)
     if (spoken !== undefined && spoken.budget < 0) {
       return { isBroken: true, budget: -1, fault: field.invalid(place, this.#schema.type ?? '', spoken.text ?? '') }
     }
     const detail = spoken?.text ?? (message === '' ? `failed rule: ${rule.trim()}` : message.trim())
-    return { isBroken: true, budget: spoken?.budget ?? budget, fault: faultOf(reason, place, this.#schema.type ?? '', detail) }
+    const { type = '' } = this.#schema
+    const scalar = type === 'object' || type === 'array' ? undefined : self
+    const shown = this.#gates?.has('CELErrorsShowValues') ? scalar : type
+    return { isBroken: true, budget: spoken?.budget ?? budget, fault: faultOf(reason, place, shown, detail) }
   }
 }
 
-/** As 1.34: the type stands in place of the value. */
-function faultOf(reason: string | undefined, path: string, type: string, detail: string): FieldError {
+/** `shown`: what stands for the value. Undefined: nothing does. */
+function faultOf(reason: string | undefined, path: string, shown: unknown, detail: string): FieldError {
   if (reason === 'FieldValueForbidden') return field.forbidden(path, detail)
   if (reason === 'FieldValueRequired') return field.required(path, detail)
-  return reason === 'FieldValueDuplicate' ? field.duplicate(path, type) : field.invalid(path, type, detail)
+  const isDuplicate = reason === 'FieldValueDuplicate'
+  const fault = isDuplicate ? field.duplicate(path, shown) : field.invalid(path, shown, detail)
+  return shown === undefined ? { ...fault, message: isDuplicate ? 'Duplicate value' : `Invalid value: ${detail}` } : fault
 }
 
-function evaluate({ program }: Compiled, variables: Readonly<Record<string, Value>>): Result {
-  const meter = new Meter(evaluationCostMax)
+function evaluate({ program }: Compiled, variables: Readonly<Record<string, Value>>, gates?: Gates): Result {
+  const meter = new Meter(evaluationCostMax, gates)
   try {
     return { value: program.run(variables, meter), cost: meter.cost, isTooCostly: false }
   } catch (error) {
@@ -185,8 +194,8 @@ function evaluate({ program }: Compiled, variables: Readonly<Record<string, Valu
 }
 
 /** Without a text the message of the rule itself is shown; below zero the text says why no further rule is evaluated. */
-function evaluateMessage(message: Compiled, variables: Readonly<Record<string, Value>>, budget: number): { text?: string; budget: number } {
-  const { value, cost, isTooCostly } = evaluate(message, variables)
+function evaluateMessage(message: Compiled, variables: Readonly<Record<string, Value>>, budget: number, gates?: Gates): { text?: string; budget: number } {
+  const { value, cost, isTooCostly } = evaluate(message, variables, gates)
   const left = budget - cost
   if (left < 0) return { budget: -1, text: `messageExpression evaluation failed due to ${outOfBudget}` }
   if (isTooCostly)

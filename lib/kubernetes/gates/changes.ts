@@ -41,5 +41,15 @@ export const changes = {
   ResourceSlicePoolSelector: '1.37',
   BalancedAllocationByImprovement: '1.36',
   RevisedPostFilterMessages: '1.37',
+  CELListFunctions: '1.35',
+  CELRangeLimits: '1.37',
+  CELBoundedNames: '1.37',
+  CELErrorsShowValues: '1.35',
+  LabelErrorsInBytes: '1.35',
+  IndexedOwnerReferenceErrors: '1.37',
+  CRDNumberFormats: '1.36',
+  CRDStatusOwnership: '1.36',
+  CRDSetWarnings: '1.37',
+  CRDLowerCasePreconditions: '1.37',
   MutatingAdmissionPolicyV1: '1.36'
 } as const satisfies Readonly<Record<string, KubernetesVersion>>

@@ -21,6 +21,7 @@ export interface Gate {
 
 /** In alphabetical order. */
 export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
+  AllowUnsafeMalformedObjectDeletion: { switches: 'off' },
   AtomicWriteVolumeUserFields: {
     fields: [
       'core.v1.ClusterTrustBundleProjection.user',
@@ -34,8 +35,16 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
       'core.v1.ServiceAccountTokenProjection.user'
     ]
   },
+  AuthorizePodWebsocketUpgradeCreatePermission: { switches: 'off' },
+  CRDObservedGenerationTracking: {
+    switches: 'always',
+    fields: ['io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionCondition.observedGeneration', 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionStatus.observedGeneration']
+  },
   ClearingNominatedNodeNameAfterBinding: { switches: 'off' },
   ClusterTrustBundleProjection: { fields: ['core.v1.VolumeProjection.clusterTrustBundle'] },
+  ComponentFlagz: { switches: 'off' },
+  ComponentStatusz: { switches: 'off' },
+  ConstrainedImpersonation: { switches: 'off' },
   ContainerRestartRules: {
     switches: 'always',
     fields: [
@@ -132,6 +141,7 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   JobManagedBy: { switches: 'always', fields: ['batch.v1.JobSpec.managedBy'] },
   KubeletEnsureSecretPulledImages: { switches: 'off' },
   KubeletInUserNamespace: { fields: ['core.v1.NodeSystemInfo.runningInUserNamespace'] },
+  ManifestBasedAdmissionControlConfig: { switches: 'off' },
   MaxUnavailableStatefulSet: { switches: 'always', fields: ['apps.v1.RollingUpdateStatefulSetStrategy.maxUnavailable'] },
   MutableCSINodeAllocatableCount: {
     fields: ['storage.v1.CSIDriverSpec.nodeAllocatableUpdatePeriodSeconds', 'storage.v1.VolumeError.errorCode']

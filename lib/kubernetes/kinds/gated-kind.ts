@@ -10,6 +10,7 @@ export function withGates(defined: Kind, gates: Gates): Kind {
   const { validateNew, warnings, sentWarnings, statusWarnings } = kind
   return {
     ...kind,
+    gates,
     subresources: kind.subresources.map(one => (one.part === undefined ? one : { ...one, part: partWith(one.part, gates) })),
     nameFaults: (name, isPrefix, object) => kind.nameFaults(name, isPrefix, object, gates),
     defaults: object => kind.defaults(object, gates),

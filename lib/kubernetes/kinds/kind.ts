@@ -13,6 +13,8 @@ export interface Kind<T extends ApiObject = ApiObject> {
   readonly gate?: Feature
   /** Returns the data that depends on the gates, such as columns and subresources. */
   varies?(gates: Gates): Partial<Kind<T>>
+  /** Those of the cluster that serves it. A definition has none. */
+  readonly gates?: Gates
   readonly group: string // '' is the core group.
   readonly version: string
   readonly kind: string

@@ -42,9 +42,9 @@ export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, crea
   if (meta.generateName && !meta.name) meta.name = generateName(meta.generateName, creation.random)
   kind.stamp?.(object, creation.nowMs)
   kind.prepareForCreate(object)
-  const { namespaced } = kind
+  const { namespaced, gates } = kind
   const faults = [
-    ...validateMetadata(meta, { namespaced, nameFaults: (name, isPrefix) => kind.nameFaults(name, isPrefix, object) }),
+    ...validateMetadata(meta, { namespaced, gates, nameFaults: (name, isPrefix) => kind.nameFaults(name, isPrefix, object) }),
     ...validateFinalizers(kind, meta.finalizers, undefined),
     ...kind.validate(object),
     ...(kind.validateNew?.(object) ?? [])
@@ -78,7 +78,7 @@ export function beforeUpdate<T extends ApiObject>(kind: Kind<T>, object: T, stor
   const old = comparable(stored, object)
   bumpGeneration(kind, object, old)
   return [
-    ...validateMetadataUpdate(object.metadata, old.metadata),
+    ...validateMetadataUpdate(object.metadata, old.metadata, kind.gates),
     ...validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers),
     ...newFaults(kind, object, stored, gates),
     ...kind.validateUpdate(object, old)
@@ -122,7 +122,7 @@ export function beforeStatusUpdate<T extends ApiObject>(kind: Kind<T>, object: T
   carryOverMetadata(object.metadata, old.metadata)
   kind.prepareForStatusUpdate(object, old, nowMs)
   return [
-    ...validateMetadataUpdate(object.metadata, old.metadata),
+    ...validateMetadataUpdate(object.metadata, old.metadata, kind.gates),
     ...(kind.anyFinalizer ? noFaults : validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers)),
     ...kind.validateStatusUpdate(object, old)
   ]
@@ -135,7 +135,7 @@ export function beforePartUpdate(kind: Kind, part: Part, object: ApiObject, stor
   const old = judgement.comparable(stored, object)
   bumpGeneration(kind, object, old)
   return [
-    ...validateMetadataUpdate(object.metadata, old.metadata),
+    ...validateMetadataUpdate(object.metadata, old.metadata, kind.gates),
     ...validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers),
     ...newFaults(kind, object, stored, judgement.gates),
     ...(part.validate?.(object, old) ?? [])
@@ -175,9 +175,9 @@ export function toScale<T extends ApiObject>(kind: Kind<T>, object: T): Scale | 
   }
 }
 
-export function validateScale({ metadata, spec: { replicas = 0 } = {} }: Scale): FieldError[] {
+export function validateScale({ metadata, spec: { replicas = 0 } = {} }: Scale, gates?: Gates): FieldError[] {
   return [
-    ...validateMetadata(metadata, { namespaced: true, nameFaults: subdomainName }),
+    ...validateMetadata(metadata, { namespaced: true, gates, nameFaults: subdomainName }),
     ...validateFinalizers({}, metadata.finalizers, undefined),
     ...(replicas < 0 ? [field.invalid('spec.replicas', replicas, negativeFault)] : [])
   ]

@@ -80,6 +80,7 @@ export {
   validateNames,
   withSortedNames
 } from './meta.js'
+export { labelWording, withLabelWording } from './label-wording.js'
 export * from './names.js'
 export { controllerOf, controllerReference, isControlledBy, isTied } from './owner-references.js'
 export { applyJsonPatch, applyMergePatch, applyStrategicMergePatch, type PatchResult } from './patch/index.js'

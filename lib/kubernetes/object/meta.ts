@@ -1,13 +1,15 @@
 // Meta: comparing and cloning JSON, and what every object's metadata must be.
 
+import { type Gates } from '../gates/index.js'
 import { setOwn } from '../../runtime/std/index.js'
 import type { ApiObject, ObjectMeta, OwnerReference } from './api-object.js'
-import { addFault, child, type FieldError, forbidden, invalid, required, tooLong } from './field.js'
+import { addFault, child, type FieldError, forbidden, invalid, required, tooLong, at } from './field.js'
 import { validateLabels } from './labels.js'
 import { annotationBytesMax, byteLength, labelName, qualifiedNameFaults } from './names.js'
 import { parseTime } from './timestamp.js'
 
 export const immutableFault = 'field is immutable'
+const emptyFault = 'must not be empty'
 
 /** Equality of JSON values. A property whose value is undefined counts as absent. */
 export function deepEqual(a: unknown, b: unknown): boolean {
@@ -68,6 +70,7 @@ export const isBeingDeleted = (object: ApiObject): boolean => object.metadata.de
 
 export interface MetadataRule {
   readonly namespaced: boolean
+  readonly gates?: Gates | undefined
   nameFaults(name: string, isPrefix: boolean): readonly string[]
 }
 
@@ -81,7 +84,7 @@ export function validateMetadata(meta: ObjectMeta, rule: MetadataRule, path = 'm
   } else if (meta.namespace !== undefined && meta.namespace !== '') {
     addFault(errors, () => forbidden(child(path, 'namespace'), 'not allowed on this type'))
   }
-  return [...errors, ...validateCommon(meta, path)]
+  return [...errors, ...validateCommon(meta, path, rule.gates)]
 }
 
 /** Of that, the name and the prefix that it was generated from. */
@@ -97,7 +100,8 @@ export function validateNames(meta: ObjectMeta, nameFaults: MetadataRule['nameFa
 }
 
 /** Metadata of an update (ValidateObjectMetaUpdate). Call `carryOverMetadata` before. */
-export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, path = 'metadata'): FieldError[] {
+export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, gates?: Gates): FieldError[] {
+  const path = 'metadata'
   const errors: FieldError[] = []
   if (old.deletionTimestamp !== undefined) {
     const before = new Set(old.finalizers)
@@ -123,7 +127,7 @@ export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, path =
   for (const field of ['creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds'] as const) {
     if (!sameTime(meta[field], old[field])) addFault(errors, () => invalid(child(path, field), meta[field], immutableFault))
   }
-  return [...errors, ...validateCommon(meta, path)]
+  return [...errors, ...validateCommon(meta, path, gates)]
 }
 
 /**
@@ -152,7 +156,7 @@ export function validateAnnotations(annotations: Readonly<Record<string, string>
   return errors
 }
 
-function validateCommon(meta: ObjectMeta, path: string): FieldError[] {
+function validateCommon(meta: ObjectMeta, path: string, gates: Gates | undefined): FieldError[] {
   const errors: FieldError[] = []
   if ((meta.generation ?? 0) < 0) {
     addFault(errors, () => invalid(child(path, 'generation'), meta.generation, 'must be greater than or equal to 0'))
@@ -161,7 +165,7 @@ function validateCommon(meta: ObjectMeta, path: string): FieldError[] {
   const { labels, annotations, ownerReferences } = meta
   if (labels !== undefined) validateLabels(labels, child(path, 'labels')).forEach(add)
   if (annotations !== undefined) validateAnnotations(annotations, child(path, 'annotations')).forEach(add)
-  if (ownerReferences !== undefined) validateOwnerReferences(ownerReferences, child(path, 'ownerReferences')).forEach(add)
+  if (ownerReferences !== undefined) validateOwnerReferences(ownerReferences, child(path, 'ownerReferences'), gates).forEach(add)
   for (const finalizer of meta.finalizers ?? []) {
     for (const fault of qualifiedNameFaults(finalizer)) addFault(errors, () => invalid(child(path, 'finalizers'), finalizer, fault))
   }
@@ -172,18 +176,25 @@ function validateCommon(meta: ObjectMeta, path: string): FieldError[] {
   return errors
 }
 
-function validateOwnerReferences(references: readonly OwnerReference[], path: string): FieldError[] {
+function validateOwnerReferences(references: readonly OwnerReference[], path: string, gates: Gates | undefined): FieldError[] {
+  const isIndexed = gates?.has('IndexedOwnerReferenceErrors')
   const errors: FieldError[] = []
   let controller: string | undefined
-  for (const reference of references) {
+  for (const [index, reference] of references.entries()) {
+    const place = isIndexed ? at(path, index) : path
     const parts = reference.apiVersion?.split('/') ?? []
     const version = parts.length > 2 ? '' : (parts.at(-1) ?? '')
-    if (version === '') addFault(errors, () => invalid(child(path, 'apiVersion'), reference.apiVersion ?? '', 'version must not be empty'))
+    if (isIndexed && !reference.apiVersion) addFault(errors, () => required(child(place, 'apiVersion'), emptyFault))
+    else if (version === '') {
+      const detail = isIndexed ? 'must be <group>/<version> or <version>' : `version ${emptyFault}`
+      addFault(errors, () => invalid(child(place, 'apiVersion'), reference.apiVersion ?? '', detail))
+    }
     for (const field of ['kind', 'name', 'uid'] as const) {
-      if ((reference[field] ?? '') === '') addFault(errors, () => invalid(child(path, field), '', 'must not be empty'))
+      if (reference[field]) continue
+      addFault(errors, () => (isIndexed ? required(child(place, field), emptyFault) : invalid(child(place, field), '', emptyFault)))
     }
     if (reference.apiVersion === 'v1' && reference.kind === 'Event') {
-      addFault(errors, () => invalid(path, reference, '/v1, Kind=Event is disallowed from being an owner'))
+      addFault(errors, () => invalid(place, reference, '/v1, Kind=Event is disallowed from being an owner'))
     }
     if (reference.controller !== true) continue
     const name = `${reference.kind ?? ''}/${reference.name ?? ''}`

@@ -3,6 +3,7 @@
 //
 // A definition may be a megabyte: its outline is read when it changes, and what is kept of it is what others ask for.
 
+import { type Gates } from '../../gates/index.js'
 import { type CustomResourceDefinition, cleanupFinalizer, customKinds, isServed, type Kind, servedVersions } from '../../kinds/index.js'
 import { findCondition } from '../../object/index.js'
 import type { Catalogue } from '../resources/catalogue.js'
@@ -45,10 +46,12 @@ interface Known extends Definition {
 
 export class CrdRegistry {
   readonly #catalogue: Catalogue
+  readonly #gates: Gates
   readonly #known = new Map<string, Known>() // By name.
   readonly #ofKind = new Map<string, string>() // Names of definitions, by `group/plural`.
 
-  constructor(catalogue: Catalogue) {
+  constructor(catalogue: Catalogue, gates: Gates) {
+    this.#gates = gates
     this.#catalogue = catalogue
   }
 
@@ -129,7 +132,8 @@ export class CrdRegistry {
   /** What is built in stays as it is. */
   #kindsOf(definition: CustomResourceDefinition, source: { readonly entry: Entry }): readonly Kind[] {
     if (!isServed(definition)) return []
-    return customKinds(definition, () => source.entry.object() as CustomResourceDefinition).filter(({ group, plural, version }) => {
+    const read = () => source.entry.object() as CustomResourceDefinition
+    return customKinds(definition, read, this.#gates).filter(({ group, plural, version }) => {
       const known = this.#catalogue.get(group, version, plural)
       return known === undefined || this.of(known.kind) !== undefined
     })

@@ -63,7 +63,8 @@ function checkPreconditions({ groupResource, kind }: Resource, options: DeleteOp
   const conflict = (why: string) => errors.conflict({ group: kind.group, resource: kind.kind }, name, why)
   if (uid !== undefined && uid !== found) {
     if (kind.ending !== undefined) {
-      throw errors.conflict(groupResource, name, `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${found}`)
+      const word = kind.group !== '' && kind.gates?.has('CRDLowerCasePreconditions') ? 'precondition' : 'Precondition'
+      throw errors.conflict(groupResource, name, `${word} failed: UID in precondition: ${uid}, UID in object meta: ${found}`)
     }
     const why = `the UID in the precondition (${uid}) does not match the UID in record (${found}). The object might have been deleted and then recreated`
     throw conflict(why)

@@ -2,7 +2,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforeCreate, customResourceDefinitionKind, dropGatedFields, warningsOf, wipeSystemFields } from '../../kinds/index.js'
-import { type ApiObject, cloneJson, errors, type StatusError } from '../../object/index.js'
+import { type ApiObject, cloneJson, errors, type StatusError, withLabelWording } from '../../object/index.js'
 import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
 import { attributeNew } from '../apply/fields.js'
@@ -93,7 +93,7 @@ function* tryCreate(registry: Registry, call: Call, object: ApiObject, dryRun: b
     random: () => ctx.random()
   })
   const name = object.metadata.name ?? ''
-  if (faults.length > 0) throw errors.invalid(resource.groupKind, name, faults)
+  if (faults.length > 0) throw errors.invalid(resource.groupKind, name, withLabelWording(faults, registry.gates))
   warn(call, warningsOf(resource.kind, object, undefined))
   const key = keyOf(resource, target.namespace, name)
   for (let round = 1; ; round++) {

@@ -1,16 +1,7 @@
 // Selection: which objects of a cacher a list or a watch is about: a namespace, a name, labels, fields.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import {
-  errors,
-  exactField,
-  type FieldSelector,
-  matchesFields,
-  matchesLabels,
-  parseFieldSelector,
-  parseLabelSelector,
-  type Selector
-} from '../../object/index.js'
+import { errors, exactField, type FieldSelector, matchesFields, matchesLabels, parseFieldSelector, parseLabelSelector, type Selector, labelWording } from '../../object/index.js'
 import type { Call } from '../request/call.js'
 import type { Presentation } from '../request/presentation.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
@@ -31,7 +22,7 @@ export interface Selection {
 export function selectionOf({ resource, target, query, accepted }: Call): Selection {
   const labelText = query.get('labelSelector') ?? ''
   const labels = parseLabelSelector(labelText)
-  if (!labels.ok) throw errors.badRequest(labels.fault)
+  if (!labels.ok) throw errors.badRequest(labelWording(labels.fault, resource.kind.gates))
   const fieldText = query.get('fieldSelector') ?? ''
   const { selectableFields, schema, namespaced, fieldRefusal } = resource.kind
   const hasOwn = selectableFields.length > 0 || schema !== undefined // Custom kinds may have some, and refuse others as if they had.

@@ -2,17 +2,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforePartUpdate, beforeStatusUpdate, beforeUpdate, dropGatedFields, type Judgement, warningsOf } from '../../kinds/index.js'
-import {
-  type ApiObject,
-  cloneJson,
-  errors,
-  type FieldError,
-  field,
-  keepTimes,
-  StatusError,
-  shallowCopy,
-  withSpellingOf
-} from '../../object/index.js'
+import { type ApiObject, cloneJson, errors, type FieldError, field, keepTimes, StatusError, shallowCopy, withSpellingOf, withLabelWording } from '../../object/index.js'
 import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
 import { attribute, attributeNew } from '../apply/fields.js'
@@ -109,7 +99,7 @@ export function* decideAdmitted(
   checkVersion(call, object, found)
   checkNamespace(call, object) // A webhook may have changed it.
   const faults = prepare(registry, call, object, old)
-  if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, faults)
+  if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, withLabelWording(faults, registry.gates))
   if (target.subresource === '') warn(call, warningsOf(resource.kind, object, old))
   else if (target.subresource === 'status') warn(call, resource.kind.statusWarnings?.(object) ?? [])
   keepTimes(object, found.object)

@@ -1,12 +1,15 @@
 // Environment: which names the expressions of webhooks and admission policies have, and of which types they are (apiserver,
 // pkg/admission/plugin/cel/compile.go).
 
+import { type Gates } from '../../gates/index.js'
 import type { Messages, Variables } from '../checking/checker.js'
 import { formatType, listOf, mapOf, type Type, types } from '../checking/typing.js'
 import { type Compiled, compileExpression } from '../compile.js'
 import { typeNames } from '../library/index.js'
 
 export interface Names {
+  /** Given where expressions are new. Stored ones may use all functions. */
+  readonly gates?: Gates
   readonly hasParams?: boolean
   readonly hasAuthorizer?: boolean
   /** Where they are known: when a policy is checked against the kinds it is for. */
@@ -93,9 +96,11 @@ export class Environment {
   /** Those of a policy, as `variables.NAME`; a later one may use those before it. */
   readonly defined: NamedExpression[] = []
   readonly #variables: Variables
+  readonly #gates: Gates | undefined
   readonly #patchTypes = patchTypes()
 
-  constructor({ hasParams = false, hasAuthorizer = true, object = dyn, params = dyn }: Names) {
+  constructor({ hasParams = false, hasAuthorizer = true, object = dyn, params = dyn, gates }: Names) {
+    this.#gates = gates
     const own: Type = {
       kind: 'object',
       name: 'kubernetes.variables',
@@ -124,7 +129,7 @@ export class Environment {
 
   /** An expression that gives a part of an object, or a JSON Patch. */
   compileMutation(expression: string, gives: 'Object' | 'list(JSONPatch)'): Compiled | string {
-    const result = compileExpression(expression, { variables: this.#variables, sizeAt: () => undefined, messages: this.#patchTypes })
+    const result = compileExpression(expression, { variables: this.#variables, gates: this.#gates, sizeAt: () => undefined, messages: this.#patchTypes })
     if (!result.ok) return result.fault
     const given = formatType(result.compiled.type)
     return given === gives ? result.compiled : `must evaluate to ${gives} but got ${given}`
@@ -132,7 +137,7 @@ export class Environment {
 
   /** `gives`: what it may give; none: anything. A text says why it is no good. */
   compile(expression: string, gives: readonly ('bool' | 'string' | 'null')[] = []): Compiled | string {
-    const result = compileExpression(expression, { variables: this.#variables, sizeAt: () => undefined })
+    const result = compileExpression(expression, { variables: this.#variables, gates: this.#gates, sizeAt: () => undefined })
     if (!result.ok) return result.fault
     const { type } = result.compiled
     if (gives.length === 0 || gives.some(kind => kind === type.kind)) return result.compiled

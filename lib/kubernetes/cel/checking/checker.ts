@@ -1,6 +1,7 @@
 // Checker: finds the type of every part of an expression, and which functions its calls may mean. Its faults are cel-go's (checker/checker.go), and
 // it goes on after one, so that an author sees all of them.
 
+import { type Gates } from '../../gates/index.js'
 import { functionsOf, type Overload, typeNames } from '../library/index.js'
 import {
   type Binding,
@@ -65,9 +66,10 @@ const nameable: Readonly<Record<string, Type>> = {
 export function check(
   root: Expression,
   variables: Variables,
-  messages?: Messages
+  messages?: Messages,
+  gates?: Gates
 ): { readonly checked: Checked; readonly faults: readonly SourceFault[] } {
-  const checker = new Checker(variables, messages)
+  const checker = new Checker(variables, messages, gates)
   const type = checker.check(root)
   const checked: Checked = {
     root,
@@ -91,9 +93,11 @@ class Checker {
   readonly faults: SourceFault[] = []
   readonly #variables: Variables
   readonly #messages: Messages
+  readonly #gates: Gates | undefined
   #scope: ReadonlyMap<string, Type> = new Map()
 
-  constructor(variables: Variables, messages: Messages = noMessages) {
+  constructor(variables: Variables, messages: Messages = noMessages, gates?: Gates) {
+    this.#gates = gates
     this.#variables = variables
     this.#messages = messages
   }
@@ -179,20 +183,20 @@ class Checker {
     }
     const taken = parts.map(part => this.check(part))
     if (target === undefined) {
-      const functions = functionsOf(name)
+      const functions = functionsOf(name, this.#gates)
       return functions === undefined ? this.#fault(at, undeclared(name)) : this.#resolve(call, name, functions, taken, false)
     }
     const prefix = dottedName(target)
     const fullName = `${prefix}.${name}`
     // As upstream: only who writes patches knows what belongs to them.
     const isUnknown = prefix === undefined || (prefix === 'jsonpatch' && this.#messages === noMessages)
-    const global = isUnknown ? undefined : functionsOf(fullName)
+    const global = isUnknown ? undefined : functionsOf(fullName, this.#gates)
     if (global !== undefined) {
       this.fullNames.set(call, fullName)
       return this.#resolve(call, fullName, global, taken, false)
     }
     const own = this.check(target)
-    const members = functionsOf(name)
+    const members = functionsOf(name, this.#gates)
     return members === undefined ? this.#fault(at, undeclared(name)) : this.#resolve(call, name, members, [own, ...taken], true)
   }
 

@@ -185,6 +185,31 @@ const recoding = (from: 'string' | 'bytes', widen: (size: Range) => Range): Cost
   actual: ([value], result) => (typeof value !== typeof result && sizeOf(value) > 1 ? charactersOf(value) : 1)
 })
 
+/** A call, and the list that it makes. */
+const newListCost = 11
+const listEstimate = (size: Range, factor = 1): Estimate => ({ size, cost: add(scale(size, factor), exactly(newListCost)) })
+const literalOr = (part: Expression | undefined, otherwise: number): number =>
+  part?.kind === 'literal' && typeof part.value === 'bigint' ? Math.max(0, Number(part.value)) : otherwise
+
+const listing = (size: (call: PlannedCall) => Range): CostRule => ({
+  estimate: call => listEstimate(size(call)),
+  actual: (_, result) => sizeOf(result) + newListCost
+})
+
+/** Compares all pairs of its last list. Upstream takes their number for the size of the result, too. */
+const pairing: CostRule = {
+  estimate: call => {
+    const size = call.size(call.parts[0] ?? first(call))
+    const item = call.overload.takes.at(-1)?.parts[0]?.kind
+    return listEstimate(multiply(size, size), item === 'string' || item === 'bytes' ? 2 + perCharacter : 2)
+  },
+  actual: parts => {
+    const list = parts.at(-1)
+    const item = list instanceof List ? list.items[0] : undefined
+    return Math.floor(sizeOf(list) ** 2 * (typeof item === 'string' || item instanceof Uint8Array ? 2 + perCharacter : 2)) + newListCost
+  }
+}
+
 /** Two for each expression: to ask what somebody may do is the dearest thing there is. */
 const checkCost = 350_000
 
@@ -197,6 +222,17 @@ export const costRules: Readonly<Record<string, CostRule>> = {
   ...many('cidr isIP isCIDR quantity isQuantity semver isSemver format', scanning(1)),
   ...many('_==_ _!=_ _<_ _<=_ _>_ _>=_', comparing),
   ...many('startsWith endsWith', startsOrEnds),
+  ...many('sort distinct @sortByAssociatedKeys', pairing),
+  'lists.range': listing(({ parts }) => exactly(literalOr(parts[0], unbounded))),
+  reverse: listing(call => call.size(first(call))),
+  slice: listing(call => {
+    const size = literalOr(call.parts[1], call.size(first(call)).max) - literalOr(call.parts[0], 0)
+    return exactly(size < 0 ? unbounded : size) // Upstream's unsigned number wraps around.
+  }),
+  flatten: {
+    estimate: call => listEstimate(call.size(first(call)), call.parts.length === 0 ? 1 : literalOr(call.parts[0], unbounded)),
+    actual: ([list, depth]) => sizeOf(list) * (typeof depth === 'bigint' && depth >= 0 ? Number(depth) : 1) + newListCost
+  },
   'ip.isCanonical': scanning(2),
   ip: {
     estimate: call => (call.target === undefined ? scanning(1).estimate(call) : { cost: exactly(1) }),

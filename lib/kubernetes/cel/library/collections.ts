@@ -6,7 +6,7 @@ import { Dictionary, Duration, type Entry, Failure, type Key, keyOf, type List, 
 import { contains, operators } from './operators.js'
 import type { Implementation, Library } from './signature.js'
 
-const comparable = ['int', 'uint', 'double', 'bool', 'duration', 'timestamp', 'string', 'bytes']
+export const comparable = ['int', 'uint', 'double', 'bool', 'duration', 'timestamp', 'string', 'bytes']
 
 /** Code points, as upstream counts characters. */
 export function sizeOfText(text: string): number {
@@ -72,7 +72,7 @@ function lastIndexOf(list: List, wanted: Value, meter: Meter): Value {
 
 const containsAll = (list: List, wanted: List, meter: Meter): boolean => wanted.items.every(item => contains(list, item, meter))
 
-const each = (types: readonly string[], signature: (type: string) => string, run: (type: string) => Implementation) =>
+export const each = (types: readonly string[], signature: (type: string) => string, run: (type: string) => Implementation) =>
   Object.fromEntries(types.map(type => [signature(type), run(type)]))
 
 /** What `transformMap` gathers its entries with. */

@@ -1,14 +1,7 @@
 // Formats: well-known forms of names and texts, and why a text has not that form (apiserver, pkg/cel/library/format.go).
 
-import {
-  dns1035LabelFaults,
-  dns1123LabelFaults,
-  dns1123SubdomainFaults,
-  labelValueFaults,
-  type NameCheck,
-  parseTime,
-  qualifiedNameFaults
-} from '../../object/index.js'
+import { type Meter } from '../values/meter.js'
+import { dns1035LabelFaults, dns1123LabelFaults, dns1123SubdomainFaults, labelValueFaults, type NameCheck, parseTime, qualifiedNameFaults, labelWording } from '../../object/index.js'
 import { List, nothing, Optional, Special } from '../values/value.js'
 import { type Library, typeNames } from './signature.js'
 import { parseUrl } from './urls.js'
@@ -72,8 +65,8 @@ const all: Readonly<Record<string, Format>> = {
 
 export const formats: Library = {
   validate: {
-    'Format.(string) -> optional(list(string))': (format: Format, text: string) => {
-      const faults = format.check(text)
+    'Format.(string) -> optional(list(string))': (format: Format, text: string, { gates }: Meter) => {
+      const faults = format.check(text).map(fault => labelWording(fault, gates, format === all.labelValue))
       return faults.length === 0 ? nothing : new Optional(new List(faults))
     }
   },

@@ -1,5 +1,7 @@
-// Library: every function that a rule may call, by its name. What Kubernetes 1.34 lets new rules use (apiserver, pkg/cel/environment/base.go).
+// Library: every function that a rule may call, by its name (apiserver, pkg/cel/environment/base.go).
 
+import { type Gates } from '../../gates/index.js'
+import { lists } from './lists.js'
 import { addresses } from './addresses.js'
 import { authorization } from './authorization.js'
 import { collections } from './collections.js'
@@ -22,6 +24,7 @@ const libraries: readonly Library[] = [
   strings,
   times,
   collections,
+  lists,
   optionals,
   patterns,
   urls,
@@ -35,8 +38,9 @@ const libraries: readonly Library[] = [
 
 const known = new Map<string, readonly Overload[]>()
 
-/** Undefined: there is no function of that name. */
-export function functionsOf(name: string): readonly Overload[] | undefined {
+/** Undefined: there is no function of that name, or none that new expressions may use with these gates. */
+export function functionsOf(name: string, gates?: Gates): readonly Overload[] | undefined {
+  if (gates?.has('CELListFunctions') === false && Object.hasOwn(lists, name)) return undefined
   const before = known.get(name)
   if (before !== undefined) return before
   const found = libraries.flatMap(library => (Object.hasOwn(library, name) ? Object.entries(library[name] ?? {}) : []))

@@ -13,6 +13,8 @@ export interface Declaration {
   readonly type: Type
   /** Characters, items or entries; 0 of what has none. */
   readonly elementsMax: number
+  /** The same of an object's name, where names count as bounded. */
+  readonly nameElementsMax?: number
   /** The fewest that it takes as JSON. */
   readonly bytesMin: number
   /** Of a list or map. */
@@ -44,7 +46,7 @@ function declare(schema: RuleSchema): Declaration | undefined {
     case 'object':
       return declareObject(schema)
     case 'string':
-      return declareText(schema)
+      return { ...declareText(schema), ...(schema.nameLengthMax !== undefined && { nameElementsMax: limit(schema.nameLengthMax) * 4 }) }
     case 'boolean':
       return { type: types.bool, elementsMax: 0, bytesMin: 4 }
     case 'number':
@@ -116,12 +118,12 @@ function declareText({ format = '', maxLength, enum: choices }: RuleSchema): Dec
 }
 
 /** How much there can be at a place below a variable; the variable itself comes first in the path. */
-export function sizeWithin(root: Declaration, [, ...steps]: readonly string[]): number | undefined {
+export function sizeWithin(root: Declaration, [, ...steps]: readonly string[], boundsNames: boolean): number | undefined {
   let at: Declaration | undefined = root
   for (const step of steps) {
     if (step === '@keys') return at?.type.kind === 'map' ? 0 : undefined
     at = step === '@items' || step === '@values' ? at?.inner : at?.field?.(step)
     if (at === undefined) return undefined
   }
-  return at.elementsMax
+  return (boundsNames ? at.nameElementsMax : undefined) ?? at.elementsMax
 }

@@ -1,6 +1,8 @@
 // JSON schema: what rules need of the schema that a definition says (upstream's JSONSchemaProps, as it stands there).
 
 export interface RuleSchema {
+  /** Of an object's name: the `maxLength` that it has since 1.37. */
+  readonly nameLengthMax?: number
   readonly type?: string
   readonly format?: string
   readonly nullable?: boolean
@@ -38,10 +40,18 @@ export const itemsOf = ({ items }: RuleSchema): RuleSchema | undefined =>
 export const valuesOf = ({ additionalProperties: values }: RuleSchema): RuleSchema | undefined =>
   typeof values === 'object' ? values : undefined
 
+const nameLengthMax = 253
+
+function metadataOf({ name, generateName }: RuleSchema['properties'] = {}): RuleSchema {
+  const text = (max: number, own = max): RuleSchema => ({ type: 'string', nameLengthMax: Math.min(max, own) })
+  const properties = { name: text(nameLengthMax, name?.maxLength), generateName: text(nameLengthMax - 1, generateName?.maxLength) }
+  return { type: 'object', properties }
+}
+
 const header: Readonly<Record<string, RuleSchema>> = {
   apiVersion: { type: 'string' },
   kind: { type: 'string' },
-  metadata: { type: 'object', properties: { name: { type: 'string' }, generateName: { type: 'string' } } }
+  metadata: metadataOf()
 }
 const withHeaders = new WeakMap<RuleSchema, RuleSchema>()
 
@@ -51,7 +61,7 @@ export function withHeader(schema: RuleSchema): RuleSchema {
   const names = metadata?.properties
   const isSaid = [kind, apiVersion, names?.name, names?.generateName].every(part => part?.type === 'string') && metadata?.type === 'object'
   if (isSaid) return schema
-  const known = withHeaders.get(schema) ?? { ...schema, properties: { ...schema.properties, ...header } }
+  const known = withHeaders.get(schema) ?? { ...schema, properties: { ...schema.properties, ...header, ...(names && { metadata: metadataOf(names) }) } }
   withHeaders.set(schema, known)
   return known
 }

@@ -1,11 +1,13 @@
 // Macros: calls that are written out before anything is checked. What they are written out to decides their cost, so it is upstream's
 // (cel-go: parser/macro.go, cel/library.go, ext/comprehensions.go).
 
+import { type Feature } from '../../gates/index.js'
 import { type Binding, type Expression, type Fold, gathered, type Name } from './expression.js'
 import { SyntaxFault } from './source.js'
 
 export interface Macro {
   readonly name: string
+  readonly gate?: Feature
   readonly isMember: boolean
   /** How many arguments it takes. */
   readonly counts: readonly number[]
@@ -38,6 +40,7 @@ export const macros: readonly Macro[] = [
     counts: [3, 4],
     expand: given => expandMap(given, entry => call('cel.@mapInsert', sofarAt(entry.at), entry))
   },
+  { name: 'sortBy', gate: 'CELListFunctions', isMember: true, counts: [2], expand: expandSortBy },
   { name: 'optMap', isMember: true, counts: [2], expand: given => expandOptional(given, value => call('optional.of', value)) },
   { name: 'optFlatMap', isMember: true, counts: [2], expand: given => expandOptional(given, value => value) }
 ]
@@ -107,6 +110,14 @@ function expandMap(given: MacroCall, insert: (part: Expression) => Expression): 
     step: parts.length === 3 ? larger : call('_?_:_', parts[2] as Expression, larger, sofar),
     result: sofar
   })
+}
+
+function expandSortBy({ target, parts, at }: MacroCall): Expression {
+  if (['literal', 'map', 'message'].includes(target.kind))
+    throw new SyntaxFault(target.at, 'sortBy can only be applied to a list, identifier, comprehension, call or select expression')
+  const input: Name = { kind: 'name', name: '@sorted', at, depth: 1 }
+  const keys = expandList({ at, parts, target: input }, 1, parts.slice(1))
+  return bind(at, [input, target, { kind: 'call', name: '@sortByAssociatedKeys', target: input, parts: [keys], at, depth: keys.depth + 1 }])
 }
 
 function expandOptional(given: MacroCall, wrap: (value: Expression) => Expression): Expression {

@@ -1,10 +1,11 @@
 // Parser: reads an expression by descending through CEL's grammar. It stops at the first fault, in the words of upstream's parser where
 // these can be told without it.
 
+import { type Gates } from '../../gates/index.js'
 import { Uint } from '../values/value.js'
 import type { Call, Expression, Literal } from './expression.js'
 import { bytesOf, type Token, textOf, tokensOf } from './lexer.js'
-import { bind, macros } from './macros.js'
+import { bind, macros, type Macro } from './macros.js'
 import { SyntaxFault } from './source.js'
 
 /** As cel-go's defaults. */
@@ -18,20 +19,22 @@ const relations = new Set(['<', '<=', '>=', '>', '==', '!=', 'in'])
 const intMax = 2n ** 63n - 1n
 const uintMax = 2n ** 64n - 1n
 
-export function parse(source: string, hasBindings = false): Expression {
+export function parse(source: string, hasBindings = false, gates?: Gates): Expression {
   if (source.length > sourceCharactersMax) {
     throw new SyntaxFault(0, `expression code point size exceeds limit: size: ${source.length}, limit ${sourceCharactersMax}`)
   }
-  return new Parser(tokensOf(source), hasBindings).read()
+  return new Parser(tokensOf(source), hasBindings, gates).read()
 }
 
 class Parser {
   readonly #tokens: readonly Token[]
   readonly #hasBindings: boolean
+  readonly #macros: readonly Macro[]
   #index = 0
   #nesting = 0
 
-  constructor(tokens: readonly Token[], hasBindings: boolean) {
+  constructor(tokens: readonly Token[], hasBindings: boolean, gates: Gates | undefined) {
+    this.#macros = macros.filter(({ gate }) => gate === undefined || gates?.has(gate) !== false)
     this.#tokens = tokens
     this.#hasBindings = hasBindings
   }
@@ -230,7 +233,7 @@ class Parser {
   }
 
   #invoke(at: number, name: string, parts: readonly Expression[], target?: Expression): Expression {
-    const macro = macros.find(one => one.name === name && one.isMember === (target !== undefined) && one.counts.includes(parts.length))
+    const macro = this.#macros.find(one => one.name === name && one.isMember === (target !== undefined) && one.counts.includes(parts.length))
     if (macro !== undefined) return this.#checked(macro.expand({ at, parts, target: target as Expression }))
     if (this.#hasBindings && name === 'bind' && parts.length === 3 && target?.kind === 'name' && target.name === 'cel') {
       return this.#checked(bind(at, parts))

@@ -4,6 +4,8 @@
 // are not here (joining lists), so `work` counts what is really done: items and characters that were touched. Both have a limit, and neither is time,
 // so an expression ends in the same place on every machine.
 
+import { type Gates } from '../../gates/index.js'
+
 /** Steps for each unit of cost that may be spent. */
 const workPerCost = 20
 
@@ -15,12 +17,15 @@ export class CostExceeded extends Error {
 }
 
 export class Meter {
+  /** A few functions give other results in later versions. */
+  readonly gates: Gates | undefined
   readonly #costMax: number
   readonly #workMax: number
   #cost = 0
   #work = 0
 
-  constructor(costMax: number) {
+  constructor(costMax: number, gates?: Gates) {
+    this.gates = gates
     this.#costMax = costMax
     this.#workMax = costMax * workPerCost
   }
@@ -33,6 +38,11 @@ export class Meter {
   spend(cost: number): void {
     this.#cost += cost
     if (this.#cost > this.#costMax) throw new CostExceeded()
+  }
+
+  /** Ends the evaluation before a call that will cost at least this much, if that is too much. */
+  afford(cost: number): void {
+    if (this.#cost + cost > this.#costMax) this.spend(cost)
   }
 
   /** Called before the work is done. */

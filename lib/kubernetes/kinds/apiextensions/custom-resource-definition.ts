@@ -1,12 +1,31 @@
 // CustomResourceDefinition: makes kinds of objects that this server did not know.
 
 import { names } from '../../names/index.js'
-import { createdColumn, formatTime, nameColumn, subdomainName } from '../../object/index.js'
+import { createdColumn, formatTime, nameColumn, subdomainName, column, wideColumn } from '../../object/index.js'
 import { defineKind, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
 import type { Kind } from '../kind.js'
-import { type CustomResourceDefinition, cleanupFinalizer, type DefinitionSpec, type DefinitionStatus, withCondition } from './definition.js'
+import { type CustomResourceDefinition, cleanupFinalizer, type DefinitionSpec, type DefinitionStatus, withCondition, isEstablished } from './definition.js'
 import { definitionFaults, definitionStatusFaults, definitionUpdateFaults } from './definition-rules.js'
 import { definitionWarnings } from './definition-warnings.js'
+
+const fullTable: Pick<Kind<CustomResourceDefinition>, 'columns' | 'cells'> = {
+  columns: [
+    nameColumn,
+    column('Scope', 'Whether its objects are in namespaces.'),
+    column('Versions', 'The versions that are served.'),
+    createdColumn,
+    wideColumn('Group', 'The group of its objects.'),
+    wideColumn('Kind', 'The kind of its objects.'),
+    wideColumn('ShortNames', 'Their short names.'),
+    wideColumn('Established', 'Whether they are served.', 'boolean')
+  ],
+  cells: definition => {
+    const { name = '', creationTimestamp = '' } = definition.metadata
+    const { scope = '', group = '', versions = [], names: { kind = '', shortNames = [] } = {} } = definition.spec ?? {}
+    const served = versions.flatMap(one => (one.served ? `${one.name}${one.storage ? '(storage)' : ''}` : []))
+    return [name, scope, served.sort().join(), creationTimestamp, group, kind, shortNames.join(), isEstablished(definition)]
+  }
+}
 
 export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defineKind<CustomResourceDefinition>({
   ...names.customResourceDefinitions,
@@ -15,7 +34,7 @@ export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defi
     const isWanted = name === `${spec.names?.plural ?? ''}.${spec.group ?? ''}`
     return [...subdomainName(name, isPrefix), ...(isWanted ? [] : ['must be spec.names.plural+"."+spec.group'])]
   },
-  statusResets: nothingButStatus,
+  varies: gates => ({ ...(!gates.has('CRDStatusOwnership') && { statusResets: nothingButStatus }), ...(gates.has('1.37') && fullTable) }),
   subresources: [statusSubresource('CustomResourceDefinition')],
   allowUnconditionalUpdate: false,
   answersDeleted: true,

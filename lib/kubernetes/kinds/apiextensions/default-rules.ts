@@ -1,16 +1,17 @@
 // Default rules: what is filled in is what the schema there demands (apiextensions-apiserver, pkg/apiserver/schema/defaulting/validation.go).
 
+import { type Gates } from '../../gates/index.js'
 import { cloneJson, type FieldError, field } from '../../object/index.js'
 import { itemsOf, type JsonSchema } from './json-schema.js'
 import { decodeBy } from './objects/decoding.js'
 import { schemaOf } from './objects/object-schema.js'
 import { embeddedFaults } from './objects/part-validation.js'
-import { valueFaults } from './objects/value-validation.js'
+import { valueFaults, unrelated } from './objects/value-validation.js'
 import { isPlain } from './schema-shape.js'
 
-export function defaultFaults(schema: JsonSchema, path: string): readonly FieldError[] {
+export function defaultFaults(schema: JsonSchema, path: string, gates: Gates): readonly FieldError[] {
   const faults: FieldError[] = []
-  visit({ ...schema, 'x-kubernetes-embedded-resource': true }, path, faults, undefined)
+  visit({ ...schema, 'x-kubernetes-embedded-resource': true }, path, faults, gates, undefined)
   return faults
 }
 
@@ -19,17 +20,17 @@ type Around = (value: unknown) => object
 
 const identities = new Set(['apiVersion', 'kind', 'metadata'])
 
-function visit(schema: JsonSchema, path: string, faults: FieldError[], around: Around | undefined): void {
+function visit(schema: JsonSchema, path: string, faults: FieldError[], gates: Gates, around: Around | undefined): void {
   if (isPlain(schema)) return
   const isObject = schema['x-kubernetes-embedded-resource'] === true
   const within = isObject ? undefined : around
-  if (schema.default !== undefined) faults.push(...(within === undefined ? faultsOf(schema, path) : faultsWithin(schema, path, within)))
+  if (schema.default !== undefined) faults.push(...(within === undefined ? faultsOf(schema, path, gates) : faultsWithin(schema, path, within)))
   const items = itemsOf(schema)
-  if (items !== undefined) visit(items, `${path}.items`, faults, within && (value => within([value])))
+  if (items !== undefined) visit(items, `${path}.items`, faults, gates, within && (value => within([value])))
   for (const name in schema.properties) {
     const whole: Around = value => ({ apiVersion: 'validation/v1', kind: 'Validation', [name]: value })
     const next = isObject ? (identities.has(name) ? whole : undefined) : within && ((value: unknown) => within({ [name]: value }))
-    visit(schema.properties[name] as JsonSchema, `${path}.properties[${name}]`, faults, next)
+    visit(schema.properties[name] as JsonSchema, `${path}.properties[${name}]`, faults, gates, next)
   }
 }
 
@@ -40,7 +41,7 @@ function faultsWithin(schema: JsonSchema, path: string, around: Around): readonl
   return [field.invalid(`${path}.default`, value, `must result in valid metadata: ${field.aggregateText(found)}`)]
 }
 
-function faultsOf(schema: JsonSchema, place: string): readonly FieldError[] {
+function faultsOf(schema: JsonSchema, place: string, gates: Gates): readonly FieldError[] {
   const path = `${place}.default`
   const compiled = schemaOf(schema)
   const value = schema.default
@@ -51,6 +52,6 @@ function faultsOf(schema: JsonSchema, place: string): readonly FieldError[] {
     const { unknown } = decodeBy({ properties: { value: compiled } }, metadata => ({ object: metadata, unknown: [] }), holder)
     if (unknown.length > 0) surplus.push(field.invalid(path, value, 'must not have unknown fields'))
   }
-  const embedded = embeddedFaults(value, compiled).map(fault => ({ ...fault, field: `${path}.${fault.field}` }))
-  return [...surplus, ...(embedded.length > 0 ? embedded : valueFaults(value, compiled, path))]
+  const embedded = embeddedFaults(value, compiled, gates).map(fault => ({ ...fault, field: `${path}.${fault.field}` }))
+  return [...surplus, ...(embedded.length > 0 ? embedded : valueFaults(value, compiled, path, unrelated, gates))]
 }

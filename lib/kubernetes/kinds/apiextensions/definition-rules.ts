@@ -2,6 +2,7 @@
 //
 // What all versions have in common upstream keeps once, above them, and so are its paths: `spec.validation`, `spec.subresources`.
 
+import { type Gates } from '../../gates/index.js'
 import { definitionFaults as ruleFaults } from '../../cel/index.js'
 import { deepEqual, dns1035LabelFaults, dns1123SubdomainFaults, type FieldError, field } from '../../object/index.js'
 import { checkClient, checkReviewVersions } from '../admissionregistration/webhooks.js'
@@ -28,9 +29,9 @@ import { structuralFaults } from './structural-rules.js'
 const selectableFieldsMax = 8
 const warningCharactersMax = 256
 
-export function definitionFaults(definition: CustomResourceDefinition): readonly FieldError[] {
+export function definitionFaults(definition: CustomResourceDefinition, gates?: Gates): readonly FieldError[] {
   const { spec, status } = definition
-  const faults = new Faults('spec')
+  const faults = new Faults('spec', gates)
   checkGroup(faults, spec)
   faults.oneOf('scope', spec.scope, ['Cluster', 'Namespaced'])
   if (spec.preserveUnknownFields === true) {
@@ -164,10 +165,10 @@ function checkSchema(faults: Faults, name: string, given: DefinitionVersion['sch
     faults.errors.push(field.invalid(path, schema, besideStatusText))
   }
   if (schema.nullable === true) faults.errors.push(field.forbidden(`${path}.nullable`, 'nullable cannot be true at the root'))
-  faults.errors.push(...wordsOf(schema, path))
+  faults.errors.push(...wordsOf(schema, path, faults.gates))
 }
 
-function wordsOf(schema: JsonSchema, path: string): readonly FieldError[] {
+function wordsOf(schema: JsonSchema, path: string, gates: Gates): readonly FieldError[] {
   const ofWords = schemaFaults(schema, path)
   if (ofWords.some(({ message }) => message.includes('nested deeper'))) return ofWords
   if (ofWords.length === 0 && someSchema(schema, part => '$schema' in part, isPlain)) {
@@ -175,9 +176,9 @@ function wordsOf(schema: JsonSchema, path: string): readonly FieldError[] {
   }
   const ofStructure = structuralFaults(schema, path)
   if (ofStructure.length > 0 || ofWords.length > 0) return [...ofStructure, ...ofWords]
-  const ofDefaults = defaultFaults(schema, path)
+  const ofDefaults = defaultFaults(schema, path, gates)
   // Rules are looked at where there are any, in a schema that is right otherwise.
-  return ofDefaults.length > 0 || !someSchema(schema, hasRules, isPlain) ? ofDefaults : ruleFaults(schema, path)
+  return ofDefaults.length > 0 || !someSchema(schema, hasRules, isPlain) ? ofDefaults : ruleFaults(schema, path, gates)
 }
 
 const hasRules = (schema: JsonSchema): boolean => (schema['x-kubernetes-validations'] ?? []).length > 0

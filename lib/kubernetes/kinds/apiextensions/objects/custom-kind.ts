@@ -3,6 +3,7 @@
 // Two hundred definitions of a megabyte may come at once, and most are hardly used. So nothing is done with a schema until somebody needs it,
 // and then it is read once, without its descriptions.
 
+import { defaultGates, type Gates } from '../../../gates/index.js'
 import {
   type ApiObject,
   age,
@@ -15,7 +16,7 @@ import {
   type TableColumn,
   writeJson
 } from '../../../object/index.js'
-import { defineKind, keepStatus, scaleSubresource, statusSubresource } from '../../definition.js'
+import { defineKind, keepStatus, scaleSubresource, statusSubresource, nothingButStatus } from '../../definition.js'
 import type { ConversionWebhook, Kind } from '../../kind.js'
 import { type CustomResourceDefinition, type DefinitionColumn, type DefinitionVersion, servedVersions } from '../definition.js'
 import type { JsonSchema } from '../json-schema.js'
@@ -28,16 +29,16 @@ import { scaleAt } from './scaling.js'
 type CustomObject = ApiObject & { status?: unknown }
 
 /** `read`: the definition once more, whole: it is large, and not kept. */
-export function customKinds(definition: CustomResourceDefinition, read: () => CustomResourceDefinition): readonly Kind[] {
+export function customKinds(definition: CustomResourceDefinition, read: () => CustomResourceDefinition, gates = defaultGates): readonly Kind[] {
   const { versions = [], conversion } = definition.spec
   const storage = versions.find(version => version.storage === true)
   if (storage === undefined) return []
   const served = servedVersions(definition)
-  const stored = kindOf(definition, storage, read)
+  const stored = kindOf(definition, storage, read, gates)
   // All that is stored was written by this very schema: it is served as it is.
   if (definition.metadata.generation === 1 && versions.length === 1) return served.length === 0 ? [] : [stored.kind]
   const webhook = conversion?.strategy === 'Webhook' ? (conversion.webhook ?? {}) : undefined
-  return served.map(version => viewOf(stored, version === storage ? stored : kindOf(definition, version, read), webhook))
+  return served.map(version => viewOf(stored, version === storage ? stored : kindOf(definition, version, read, gates), webhook))
 }
 
 /** On its own, since a function that is kept holds on to all that is known where it was made: the definition, above. */
@@ -64,7 +65,7 @@ interface Made {
   readonly schema: () => ObjectSchema
 }
 
-function kindOf(definition: CustomResourceDefinition, version: DefinitionVersion, read: () => CustomResourceDefinition): Made {
+function kindOf(definition: CustomResourceDefinition, version: DefinitionVersion, read: () => CustomResourceDefinition, gates: Gates): Made {
   const { spec, status, metadata } = definition
   const { plural = '', singular = '', kind = '', listKind = '', shortNames = [], categories = [] } = status?.acceptedNames ?? {}
   const { group = '' } = spec
@@ -73,9 +74,10 @@ function kindOf(definition: CustomResourceDefinition, version: DefinitionVersion
   const stated = (): JsonSchema | undefined => read().spec.versions?.find(({ name }) => name === versionName)?.schema?.openAPIV3Schema
   const hasStatus = version.subresources?.status !== undefined
   const scale = version.subresources?.scale === undefined ? undefined : scaleAt(version.subresources.scale)
-  const rules = new ObjectRules(stated, scale)
+  const rules = new ObjectRules(stated, scale, gates)
   const schema = (): ObjectSchema => rules.schema
   const made = defineKind<CustomObject>({
+    gates,
     group,
     version: version.name,
     kind,
@@ -99,6 +101,7 @@ function kindOf(definition: CustomResourceDefinition, version: DefinitionVersion
     },
     prepareForUpdate: hasStatus ? keepStatus : () => undefined,
     prepareForStatusUpdate: keepAllButTheStatus,
+    ...(gates.has('CRDStatusOwnership') && { statusResets: nothingButStatus }),
     generationChanged: (object, old) => !deepEqual({ ...object, metadata: undefined }, { ...old, metadata: undefined }),
     validateNew: object => rules.faults(object),
     validateUpdate: (object, old) => rules.updateFaults(object, old),

@@ -87,3 +87,10 @@ export function isKnownFormat(format: string, type = ''): boolean {
 }
 
 export const isOfFormat = (text: string, format: string): boolean => checkOf(format)?.(text) ?? true
+
+/** Whether Go's type of that format can hold the number. */
+export function isInRange(value: number | bigint, type: string | undefined, format: string): boolean {
+  if (type !== 'integer') return type !== 'number' || format !== 'float' || Number.isFinite(Math.fround(Number(value)))
+  const limit = format === 'int32' ? 2 ** 31 : 2 ** 63
+  return Number.isInteger(Number(value)) && value >= -limit && value < limit
+}

@@ -1,5 +1,6 @@
 // Object rules: all that is checked of a custom object when it is written, in upstream's order (registry/customresource/strategy.go).
 
+import { type Gates } from '../../../gates/index.js'
 import { type ObjectRules as Expressions, objectCostMax, rulesOf } from '../../../cel/index.js'
 import { type ApiObject, type FieldError, field } from '../../../object/index.js'
 import { type JsonSchema, partsOf } from '../json-schema.js'
@@ -29,13 +30,15 @@ const unasked = 'some validation rules were not checked because the object was i
 
 export class ObjectRules {
   readonly #read: () => JsonSchema | undefined
+  readonly #gates: Gates
   readonly #scale: CustomScale | undefined
   /** What is wrong with an object as it was before, which refuses nothing. */
   readonly #tolerated = new WeakMap<ApiObject, readonly string[]>()
   #compiled: Compiled | undefined
 
   /** `read`: the schema as it is stated; asked for once, when it is needed. */
-  constructor(read: () => JsonSchema | undefined, scale: CustomScale | undefined) {
+  constructor(read: () => JsonSchema | undefined, scale: CustomScale | undefined, gates: Gates) {
+    this.#gates = gates
     this.#read = read
     this.#scale = scale
   }
@@ -49,7 +52,7 @@ export class ObjectRules {
       const stated = this.#read()
       const schema = objectSchemaOf(stated)
       if (stated !== undefined) forgetTexts(stated)
-      this.#compiled = { schema, expressions: stated === undefined ? undefined : rulesOf(stated) }
+      this.#compiled = { schema, expressions: stated === undefined ? undefined : rulesOf(stated, this.#gates) }
     }
     return this.#compiled
   }
@@ -57,9 +60,9 @@ export class ObjectRules {
   faults(object: ApiObject): readonly FieldError[] {
     const { schema } = this
     const faults = [
-      ...valueFaults(object, schema),
+      ...valueFaults(object, schema, '', unrelated, this.#gates),
       ...(this.#scale?.faults(object, true) ?? []),
-      ...embeddedFaults(object, schema),
+      ...embeddedFaults(object, schema, this.#gates),
       ...identityFaults(object, schema)
     ]
     return this.#withRules(faults, object, undefined)
@@ -69,9 +72,9 @@ export class ObjectRules {
   updateFaults(object: ApiObject, old: ApiObject): readonly FieldError[] {
     const { schema } = this
     const faults = [
-      ...valueFaults(object, schema, '', old),
+      ...valueFaults(object, schema, '', old, this.#gates),
       ...(this.#scale?.faults(object, true) ?? []),
-      ...embeddedFaults(object, schema),
+      ...embeddedFaults(object, schema, this.#gates),
       ...newIdentityFaults(object, old, schema)
     ]
     return this.#withRules(faults, object, old)
@@ -82,7 +85,7 @@ export class ObjectRules {
     const ofStatus = schema.properties?.status
     const { status } = object
     const faults = [
-      ...(ofStatus === undefined || status === undefined ? [] : valueFaults(status, ofStatus, 'status', old.status ?? unrelated)),
+      ...(ofStatus === undefined || status === undefined ? [] : valueFaults(status, ofStatus, 'status', old.status ?? unrelated, this.#gates)),
       ...(this.#scale?.faults(object, false) ?? []),
       ...newIdentityFaults(object, old, schema)
     ]

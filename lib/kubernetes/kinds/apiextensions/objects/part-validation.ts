@@ -1,6 +1,7 @@
 // Part validation: what holds of an object beyond the types and ranges that its schema demands: items of lists are distinct, and objects
 // within the object are such (apiextensions-apiserver, pkg/apiserver/schema/listtype and objectmeta).
 
+import { type Gates } from '../../../gates/index.js'
 import {
   dns1035LabelFaults,
   type FieldError,
@@ -57,7 +58,7 @@ const keysOf = (item: unknown, names: readonly string[]): Readonly<Record<string
   isMap(item) ? Object.fromEntries(names.filter(name => Object.hasOwn(item, name)).map(name => [name, item[name]])) : {}
 
 /** An object within the object says what it is, and its metadata is right. */
-export function embeddedFaults(object: unknown, schema: ObjectSchema): readonly FieldError[] {
+export function embeddedFaults(object: unknown, schema: ObjectSchema, gates?: Gates): readonly FieldError[] {
   const faults: FieldError[] = []
   visit(object, schema, '', 'hasEmbedded', (value, { isEmbedded }, path) => {
     if (isEmbedded !== true || !isMap(value)) return
@@ -78,7 +79,7 @@ export function embeddedFaults(object: unknown, schema: ObjectSchema): readonly 
     const metadataPath = field.child(path, 'metadata')
     const misfit = misfitOf(metadata)
     if (misfit !== undefined) faults.push(field.invalid(metadataPath, metadata, `json: cannot unmarshal ${misfit}`))
-    else faults.push(...metadataFaults(metadata as ObjectMeta, metadataPath))
+    else faults.push(...metadataFaults(metadata as ObjectMeta, metadataPath, gates))
   })
   return faults
 }
@@ -112,7 +113,7 @@ export function kindFaults(path: string, kind: string): readonly FieldError[] {
   return [field.invalid(path, kind, `may have mixed case, but should otherwise match: ${faults.join(',')}`)]
 }
 
-function metadataFaults(metadata: ObjectMeta, path: string): readonly FieldError[] {
+function metadataFaults(metadata: ObjectMeta, path: string, gates: Gates | undefined): readonly FieldError[] {
   const named = { ...metadata, name: metadata.name || 'fakename' }
-  return validateMetadata(named, { namespaced: (metadata.namespace ?? '') !== '', nameFaults: pathSegmentFaults }, path)
+  return validateMetadata(named, { namespaced: (metadata.namespace ?? '') !== '', nameFaults: pathSegmentFaults, gates }, path)
 }

@@ -3,9 +3,10 @@
 // Of several alternatives none of which holds, the faults of that which holds most are told, so what holds is counted as upstream counts it.
 // What was wrong before and has not changed is no fault of an update (apiextensions-apiserver, pkg/apiserver/validation/ratcheting.go).
 
+import { type Gates } from '../../../gates/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
 import { deepEqual, type FieldError, field, isMap, writeJson } from '../../../object/index.js'
-import { isKnownFormat, isOfFormat } from './formats.js'
+import { isKnownFormat, isOfFormat, isInRange } from './formats.js'
 import type { ObjectSchema, ValueRules } from './object-schema.js'
 import { matchesPattern } from './patterns.js'
 
@@ -13,8 +14,8 @@ import { matchesPattern } from './patterns.js'
 export const unrelated = Symbol('unrelated')
 
 /** `prefix`: the path of the value, which faults begin with. */
-export function valueFaults(value: unknown, schema: ObjectSchema, prefix = '', old: unknown = unrelated): readonly FieldError[] {
-  const check = new Check(prefix)
+export function valueFaults(value: unknown, schema: ObjectSchema, prefix = '', old: unknown = unrelated, gates?: Gates): readonly FieldError[] {
+  const check = new Check(prefix, gates?.has('CRDNumberFormats') === true)
   check.value(value, schema, old)
   if (check.faults.length < 2) return check.faults
   return [...new Map(check.faults.map(fault => [`${fault.field} ${fault.message}`, fault])).values()]
@@ -23,9 +24,11 @@ export function valueFaults(value: unknown, schema: ObjectSchema, prefix = '', o
 class Check {
   faults: FieldError[] = []
   readonly #prefix: string
+  readonly #hasNumberFormats: boolean
   readonly #steps: (string | number)[] = []
 
-  constructor(prefix: string) {
+  constructor(prefix: string, hasNumberFormats: boolean) {
+    this.#hasNumberFormats = hasNumberFormats
     this.#prefix = prefix
   }
 
@@ -48,6 +51,7 @@ class Check {
     if (typeof value === 'string') this.#text(value, schema)
     else if (typeof value === 'number' || typeof value === 'bigint') {
       matches += 2
+      if (this.#hasNumberFormats) this.#ranges(value, schema)
       if (rules !== undefined) this.#number(value, rules)
     } else if (Array.isArray(value)) matches += 2 + this.#list(value, schema, old)
     if (rules?.enum !== undefined) this.#choice(value, rules.enum)
@@ -68,8 +72,8 @@ class Check {
     const isNumeric = types.includes('number') || types.includes('integer')
     const holds = types.includes(found) || (found === 'integer' && types.includes('number'))
     const isText = typeof value === 'string' || Array.isArray(value)
-    // As upstream: who has a format that it knows is looked at by that. It knows none of numbers (apiextensions-apiserver, StripUnsupportedFormats).
-    const isFormatted = format !== undefined && !isNumeric && isKnownFormat(format, wanted)
+    // As upstream: who has a format that it knows is looked at by that. Before 1.36 it knows none of numbers.
+    const isFormatted = format !== undefined && (!isNumeric || (this.#hasNumberFormats && !isText)) && isKnownFormat(format, wanted)
     if ((isText && isFormatted) || holds) return 2
     if (!isText && isFormatted) this.#wrongType(format, found === 'integer' ? 'int64' : found === 'number' ? 'float64' : '')
     else this.#wrongType(wanted, found)
@@ -93,6 +97,19 @@ class Check {
     } else if (pattern !== undefined && pattern !== '' && !matchesPattern(value, pattern)) {
       this.#refuse(value, `should match '${pattern}'`)
     }
+  }
+
+  /** As upstream, a limit that does not fit the type refuses every value. */
+  #ranges(value: number | bigint, { type, format = '', rules }: ObjectSchema): void {
+    const check = (what: string, number: number | bigint | undefined): void => {
+      if (number === undefined || isInRange(number, type, format)) return
+      const form = isKnownFormat(format, type) ? `with format ${format}` : '(default format)'
+      field.addFault(this.faults, () => field.invalid(this.#prefix, '', `${what} value must be of type ${type} ${form} in ${this.#name()}`))
+    }
+    check('Checked', value)
+    check('MultipleOf', rules?.multipleOf)
+    check('Minimum boundary', rules?.minimum)
+    check('Maximum boundary', rules?.maximum)
   }
 
   #number(value: number | bigint, { maximum, minimum, exclusiveMaximum, exclusiveMinimum, multipleOf }: ValueRules): void {
