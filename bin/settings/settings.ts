@@ -16,7 +16,15 @@ export async function settingsOf(flags: Readonly<Record<string, readonly string[
   const hasAuthorizers = Object.keys(flags).some(name => name.startsWith('authorization-'))
   const authorizers = hasAuthorizers ? await (await import('./authorization.js')).authorizersOf(given) : undefined
   const bootstrapTokens = given.isOn('enable-bootstrap-token-auth')
-  return { ...(audit && { audit }), ...(encryption && { encryption }), ...identity, ...(authorizers && { authorizers }), bootstrapTokens }
+  const shown = Object.fromEntries(Object.entries(flags).map(([name, values]) => [name, values.join()]))
+  return {
+    flags: shown,
+    ...(audit && { audit }),
+    ...(encryption && { encryption }),
+    ...identity,
+    ...(authorizers && { authorizers }),
+    bootstrapTokens
+  }
 }
 
 const authentication = /^(?:authentication|anonymous|oidc|requestheader)-/

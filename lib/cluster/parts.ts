@@ -23,6 +23,7 @@ import { type Credentials, credentialsOf, sharedKeysFile } from './pki/credentia
 import { writeKubeconfigs } from './pki/kubeconfig.js'
 import type { Pki } from './pki/pki.js'
 import { nodeChangeLines, readStoredCluster, type StoredCluster, withRuntime } from './stored-cluster.js'
+import { checkSettings } from './versioned-settings.js'
 
 export interface Parts {
   readonly stored: StoredCluster
@@ -54,6 +55,7 @@ export function shapeOf(options: ClusterOptions): ClusterShape {
     options.onProgress?.(`this store was founded with --stores ${founded}, which stays: \`kabuki store\` adds and removes members`)
   const { refused, idle } = decideGates(shape)
   for (const why of [...refused, ...idle]) throw new Error(why)
+  checkSettings(shape, options.credentials?.clientCaPem)
   return shape.etcd === undefined ? { ...shape, storeQuotaBytes: storeQuotaOf(shape, memoryBytes()) } : shape
 }
 

@@ -48,7 +48,7 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   const { decoders } = schemas
   const cache = new WatchCache(catalogue)
   const reader: CacheReader = { ctx, catalogue, cache, gates }
-  const transformer = new EncryptionTransformer(ctx, catalogue, settings.encryption?.sealings)
+  const transformer = new EncryptionTransformer(ctx, catalogue, settings.encryption?.sealings, gates)
   const store = new StoreClient(options.stores, ctx, options.findStores, transformer)
   const metrics = new Metrics()
   const storage: Storage = { ...reader, store, transformer, metrics, ages: isShared ? new RevisionAges() : undefined }
@@ -81,12 +81,12 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   const later = new LaterFeatures(gates)
   const registry: SubresourceRegistry = { ...storage, ...scheme, admission, authorization, joins, schedulerLease, authentication, later }
 
-  const virtuals = virtualsOf(isPlain, controlSocket !== undefined)
+  const virtuals = virtualsOf(isPlain, controlSocket !== undefined, gates)
   const own = { controlSocket, keyedQueue, schemas: schemas.schemas, ownWatches: { count: 0 } }
   const scraping = { ...reader, kubeletClient, joins }
   const virtual: VirtualContext = { ...scraping, ...own, resources: virtuals, decoders, authorization, authentication, authenticator }
   const aggregation: Aggregating = { ...reader, kubeletClient, frontProxy, remotes: new Remotes(cache, catalogue, virtuals) }
-  const monitoring: Monitoring = { ...storage, metrics, flowControl, audit }
+  const monitoring: Monitoring = { ...storage, metrics, flowControl, audit, flags: flagsOf(options), startedMs: ctx.clusterMs }
   const paths: PathContext = { discovery: { ...aggregation, virtuals }, monitoring, authentication }
   const bootstrap: BootstrapContext = {
     ...storage,
@@ -99,3 +99,11 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   const forFilters = { authenticator, authentication, authorization, audit, flowControl, metrics, aggregation, registry, virtual, paths }
   return { ...forFilters, ctx, gates, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins, expiry }
 }
+
+/** The flags that were given, and three that every server has a value for. */
+const flagsOf = ({ ranges, issuers = [issuerDefault], allowsAll, settings }: ServerOptions): Monitoring['flags'] => ({
+  ...(settings?.authorizers === undefined && { 'authorization-mode': allowsAll ? 'AlwaysAllow' : 'Node,RBAC' }),
+  'service-account-issuer': issuers.join(),
+  'service-cluster-ip-range': ranges.serviceCidrs.join(),
+  ...settings?.flags
+})

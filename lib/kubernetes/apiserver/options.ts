@@ -53,6 +53,8 @@ export interface ServerOptions {
 
 /** What operators set up by flags of kube-apiserver and the files that these name. All of it is off by default. */
 export interface ApiserverSettings extends AuthenticatorSettings {
+  /** The flags as they were given, for /flagz. */
+  readonly flags?: Readonly<Record<string, string>>
   /** Which requests are written down, and where. */
   readonly audit?: AuditSettings
   /** Which objects are stored encrypted. */

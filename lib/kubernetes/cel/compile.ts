@@ -1,6 +1,6 @@
 // Compile: from a text to a program, or why not, as upstream says it.
 
-import { type Gates } from '../gates/index.js'
+import type { Gates } from '../gates/index.js'
 import { type Checked, check, type Messages, type Variables } from './checking/checker.js'
 import { literalFaults } from './checking/literals.js'
 import type { Type } from './checking/typing.js'

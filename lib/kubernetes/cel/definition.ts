@@ -1,7 +1,7 @@
 // Definition: whether the rules of a definition may stand: what they say, that they compile, and what they can cost together
 // (apiextensions, pkg/apis/apiextensions/validation).
 
-import { type Gates } from '../gates/index.js'
+import type { Gates } from '../gates/index.js'
 import { type FieldError, field } from '../object/index.js'
 import { parseFieldPath } from './field-path.js'
 import { costFault, definitionCostMax, ruleCostMax, timesAtMost } from './limits.js'

@@ -2,8 +2,8 @@
 //
 // Rules are compiled when an object first has a value that they are about: a definition may have hundreds, and an object few of their parts.
 
-import { type Gates } from '../gates/index.js'
 import { getOwn } from '../../runtime/std/index.js'
+import type { Gates } from '../gates/index.js'
 import { deepEqual, type FieldError, field, isMap, writeJson } from '../object/index.js'
 import { compileRule, type Rule } from './rule.js'
 import { itemsOf, type RuleSchema, valuesOf } from './schema/json-schema.js'

@@ -67,7 +67,11 @@ export function compileRule({ schema, rule, isObject = false, path = '', gates =
   if (declaration === undefined) return invalid('rule', 'unable to convert structural schema to CEL declarations')
   const { type } = declaration
   const oldSelf = rule.optionalOldSelf === true ? optionalOf(type) : type
-  const purpose: Omit<Purpose, 'gives'> = { variables: { self: type, oldSelf }, gates, sizeAt: steps => sizeWithin(declaration, steps, gates.has('CELBoundedNames')) }
+  const purpose: Omit<Purpose, 'gives'> = {
+    variables: { self: type, oldSelf },
+    gates,
+    sizeAt: steps => sizeWithin(declaration, steps, gates.has('CELBoundedNames'))
+  }
   const compiled = compileExpression(rule.rule, { ...purpose, gives: 'bool' })
   if (!compiled.ok) return invalid('rule', compiled.fault)
   const { messageExpression = '' } = rule
@@ -194,7 +198,12 @@ function evaluate({ program }: Compiled, variables: Readonly<Record<string, Valu
 }
 
 /** Without a text the message of the rule itself is shown; below zero the text says why no further rule is evaluated. */
-function evaluateMessage(message: Compiled, variables: Readonly<Record<string, Value>>, budget: number, gates?: Gates): { text?: string; budget: number } {
+function evaluateMessage(
+  message: Compiled,
+  variables: Readonly<Record<string, Value>>,
+  budget: number,
+  gates?: Gates
+): { text?: string; budget: number } {
   const { value, cost, isTooCostly } = evaluate(message, variables, gates)
   const left = budget - cost
   if (left < 0) return { budget: -1, text: `messageExpression evaluation failed due to ${outOfBudget}` }

@@ -51,5 +51,15 @@ export const changes = {
   CRDStatusOwnership: '1.36',
   CRDSetWarnings: '1.37',
   CRDLowerCasePreconditions: '1.37',
+  ImpersonationBadRequest: '1.35',
+  EarlyPatchDecoding: '1.37',
+  AccessReviewUnionErrors: '1.37',
+  AuditsAllPolicyFailures: '1.37',
+  TokenAttestations: '1.37',
+  ResourceMetricsV1: '1.37',
+  RequiredConditionFields: '1.37',
+  StaticNameWarnings: '1.36',
+  AuditGroupWildcard: '1.36',
+  DistinctProxyAuthority: '1.35',
   MutatingAdmissionPolicyV1: '1.36'
 } as const satisfies Readonly<Record<string, KubernetesVersion>>

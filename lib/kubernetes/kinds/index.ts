@@ -68,6 +68,7 @@ export { settleFamilies } from './core/service-families.js'
 export { defineKind, statusSubresource } from './definition.js'
 export { type Endpoint, type EndpointPort, type EndpointSlice, endpointSliceKind } from './discovery/endpoint-slice.js'
 export { eventsEventKind, toCoreEvent, toEventsEvent } from './events/event.js'
+export { Faults } from './faults.js'
 export { type FlowSchema, flowSchemaKind, type PolicyRules } from './flowcontrol/flow-schema.js'
 export { type PriorityLevelConfiguration, priorityLevelConfigurationKind } from './flowcontrol/priority-level-configuration.js'
 export { dropGatedFields } from './gated-fields.js'
@@ -113,3 +114,4 @@ export {
   warningsOf,
   wipeSystemFields
 } from './strategy.js'
+export { checkDomainPath } from './validation.js'

@@ -175,9 +175,9 @@ export function toScale<T extends ApiObject>(kind: Kind<T>, object: T): Scale | 
   }
 }
 
-export function validateScale({ metadata, spec: { replicas = 0 } = {} }: Scale, gates?: Gates): FieldError[] {
+export function validateScale({ metadata, spec: { replicas = 0 } = {} }: Scale): FieldError[] {
   return [
-    ...validateMetadata(metadata, { namespaced: true, gates, nameFaults: subdomainName }),
+    ...validateMetadata(metadata, { namespaced: true, nameFaults: subdomainName }),
     ...validateFinalizers({}, metadata.finalizers, undefined),
     ...(replicas < 0 ? [field.invalid('spec.replicas', replicas, negativeFault)] : [])
   ]

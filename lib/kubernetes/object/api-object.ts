@@ -111,6 +111,7 @@ export interface DeleteOptions {
   kind?: string
   gracePeriodSeconds?: number
   preconditions?: { uid?: string; resourceVersion?: string }
+  ignoreStoreReadErrorWithClusterBreakingPotential?: boolean
   orphanDependents?: boolean
   propagationPolicy?: string // Orphan, Background, Foreground
   dryRun?: string[]

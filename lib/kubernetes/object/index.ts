@@ -30,6 +30,7 @@ export { goText, goType } from './go-text.js'
 export { jsonFault, parseJson } from './json-fault.js'
 export { type JsonPath, parseJsonPath } from './json-path.js'
 export { everyMap, JsonWriter, type MapIndex, mapsOf } from './json-writer.js'
+export { labelWording, withLabelWording } from './label-wording.js'
 export {
   everything,
   formatLabelSelector,
@@ -80,7 +81,6 @@ export {
   validateNames,
   withSortedNames
 } from './meta.js'
-export { labelWording, withLabelWording } from './label-wording.js'
 export * from './names.js'
 export { controllerOf, controllerReference, isControlledBy, isTied } from './owner-references.js'
 export { applyJsonPatch, applyMergePatch, applyStrategicMergePatch, type PatchResult } from './patch/index.js'

@@ -1,9 +1,9 @@
 // Meta: comparing and cloning JSON, and what every object's metadata must be.
 
-import { type Gates } from '../gates/index.js'
 import { setOwn } from '../../runtime/std/index.js'
+import type { Gates } from '../gates/index.js'
 import type { ApiObject, ObjectMeta, OwnerReference } from './api-object.js'
-import { addFault, child, type FieldError, forbidden, invalid, required, tooLong, at } from './field.js'
+import { addFault, at, child, type FieldError, forbidden, invalid, required, tooLong } from './field.js'
 import { validateLabels } from './labels.js'
 import { annotationBytesMax, byteLength, labelName, qualifiedNameFaults } from './names.js'
 import { parseTime } from './timestamp.js'

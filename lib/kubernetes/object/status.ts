@@ -49,6 +49,7 @@ export type StatusReason =
   | 'RequestEntityTooLarge'
   | 'UnsupportedMediaType'
   | 'InternalError'
+  | 'StoreReadError'
   | 'Expired'
   | 'ServiceUnavailable'
 

@@ -60,7 +60,7 @@ export function* evaluated<T>(
     name
   })
   for (;;) {
-    const result = evaluate({ ...subject, authorizer })
+    const result = evaluate({ ...subject, gates: context.gates, authorizer })
     const [first] = open.splice(0) // The later ones may follow from a wrong answer to it.
     if (first === undefined) return result
     answers.set(first[0], yield* first[1])

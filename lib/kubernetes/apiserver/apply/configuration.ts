@@ -1,6 +1,7 @@
 // Configuration: what a client applies: the fields it cares about and no others, as plain data that is not yet an object.
 
 import { savedText } from '../../../runtime/std/index.js'
+import type { Gates } from '../../gates/index.js'
 import { errors } from '../../object/index.js'
 import type { ReadYaml } from '../../yaml/index.js'
 import type { Expected, FieldValidation } from '../request/decoding.js'
@@ -9,9 +10,16 @@ import { parseYaml } from '../request/yaml.js'
 export type Configuration = Record<string, unknown> & { metadata?: Record<string, unknown> }
 
 /** Throws if it is none, or of another kind. `warnings` get the names that are stated twice. */
-export function readConfiguration(body: Uint8Array, expected: Expected, validation: FieldValidation, warnings: string[]): Configuration {
-  const { value, duplicates } = parse(body)
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw undecodable('the configuration must be a map')
+export function readConfiguration(
+  body: Uint8Array,
+  expected: Expected,
+  validation: FieldValidation,
+  warnings: string[],
+  gates: Gates
+): Configuration {
+  const subject = gates.has('EarlyPatchDecoding') ? 'patch' : 'YAML'
+  const { value, duplicates } = parse(body, subject)
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw undecodable(subject, 'the configuration must be a map')
   const stated = value as Configuration
   const { apiVersion, kind, metadata } = stated
   if (apiVersion !== expected.apiVersion || kind !== expected.kind) {
@@ -21,21 +29,24 @@ export function readConfiguration(body: Uint8Array, expected: Expected, validati
     throw errors.badRequest('metadata.managedFields must be nil')
   if (duplicates !== undefined && validation !== 'Ignore') {
     const why = `error converting YAML to JSON: ${duplicates}`
-    if (validation === 'Strict') throw errors.badRequest(`error strict decoding YAML: ${why}`)
+    if (validation === 'Strict') throw errors.badRequest(`error strict decoding ${subject}: ${why}`)
     warnings.push(why)
   }
   return stated
 }
 
-function parse(body: Uint8Array): ReadYaml {
+function parse(body: Uint8Array, subject: 'patch' | 'YAML'): ReadYaml {
   try {
     return parseYaml(savedText(body))
   } catch (error) {
-    throw undecodable(`error converting YAML to JSON: ${error instanceof Error ? error.message : String(error)}`)
+    const why = error instanceof Error ? error.message : String(error)
+    // Upstream first converts it for the audit log, unless it looks like JSON.
+    if (subject === 'patch' && !/^\s*\{/.test(new TextDecoder().decode(body))) throw errors.badRequest(`error encoding patch: ${why}`)
+    throw undecodable(subject, `error converting YAML to JSON: ${why}`)
   }
 }
 
-const undecodable = (why: string) => errors.badRequest(`error decoding YAML: ${why}`)
+const undecodable = (subject: string, why: string) => errors.badRequest(`error decoding ${subject}: ${why}`)
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
 

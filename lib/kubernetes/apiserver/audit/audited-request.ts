@@ -40,6 +40,7 @@ export class AuditedRequest implements AuditRecord {
   readonly #annotations: Record<string, string> = {}
   readonly #reference: Record<string, string> | undefined
   #impersonated: User | undefined
+  #constraint: string | undefined
   #requestObject: unknown
   #response: { readonly status: object; readonly object?: unknown } | undefined
   #isStarted = false
@@ -65,7 +66,8 @@ export class AuditedRequest implements AuditRecord {
     return levels.indexOf(this.#ruling.level) >= levels.indexOf(level)
   }
 
-  impersonates(user: User): void {
+  impersonates(user: User, constraint: string | undefined): void {
+    this.#constraint = constraint
     this.#impersonated = user
   }
 
@@ -136,6 +138,7 @@ export class AuditedRequest implements AuditRecord {
       verb: attributes.verb,
       user: user === undefined ? {} : userInfoOf(user),
       ...(this.#impersonated && { impersonatedUser: userInfoOf(this.#impersonated) }),
+      ...(this.#constraint && { authenticationMetadata: { impersonationConstraint: this.#constraint } }),
       sourceIPs: addresses,
       userAgent: agent.length > agentCharactersMax ? `${agent.slice(0, agentCharactersMax)}...TRUNCATED` : agent,
       ...(this.#reference && { objectRef: this.#reference }),

@@ -95,7 +95,7 @@ function resourcesOf(fields: Fields): GroupResources {
   const group = fields.text('group')
   const resources = fields.texts('resources')
   const resourceNames = fields.texts('resourceNames')
-  const [fault] = group === '' ? [] : dns1123SubdomainFaults(group)
+  const [fault] = group === '' || group === '*' ? [] : dns1123SubdomainFaults(group)
   if (fault !== undefined) fields.fault('group', fault)
   if (resourceNames.length > 0 && resources.length === 0) fields.fault('resourceNames', 'needs at least one of resources')
   fields.end()
@@ -124,7 +124,7 @@ function fits(rule: Rule, user: User | undefined, attributes: Attributes): boole
 }
 
 function covers({ group, resources, resourceNames }: GroupResources, asked: Attributes): boolean {
-  if (group !== asked.group) return false
+  if (group !== asked.group && group !== '*') return false
   if (resources.length === 0) return true
   if (resourceNames.length > 0 && !resourceNames.includes(asked.name)) return false
   const { resource, subresource } = asked

@@ -3,7 +3,7 @@
 //
 // A definition may be a megabyte: its outline is read when it changes, and what is kept of it is what others ask for.
 
-import { type Gates } from '../../gates/index.js'
+import type { Gates } from '../../gates/index.js'
 import { type CustomResourceDefinition, cleanupFinalizer, customKinds, isServed, type Kind, servedVersions } from '../../kinds/index.js'
 import { findCondition } from '../../object/index.js'
 import type { Catalogue } from '../resources/catalogue.js'

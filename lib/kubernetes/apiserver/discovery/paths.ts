@@ -7,6 +7,7 @@ import type { Authenticating } from '../authentication/token-authenticator.js'
 import { serverVersion } from '../context/server-version.js'
 import { answerHealth, answerSlis, checkPaths } from '../monitoring/health.js'
 import { answerMetrics, type Monitoring } from '../monitoring/metrics.js'
+import { answerZpage, zpagePaths } from '../monitoring/zpages.js'
 import type { Reply } from '../request/call.js'
 import { jsonReply } from '../request/presentation.js'
 import type { Query } from '../request/request-info.js'
@@ -43,6 +44,7 @@ export interface PathRequest {
 
 export function* answerPath({ discovery, monitoring, authentication }: PathContext, request: PathRequest, hasBegun: boolean): Flow<Reply> {
   const { path } = request
+  if (zpagePaths(monitoring.gates).includes(path)) return answerZpage(monitoring, path, request.accept)
   const [, first = '', ...rest] = path.replace(/\/$/, '').split('/')
   if (request.method !== 'GET' && request.method !== 'HEAD') throw roots.has(first) ? errors.unknownMethod() : errors.unknownPath()
   switch (first) {
@@ -89,10 +91,11 @@ function answerDiscovery(discovery: Discovery, { accept, headers }: PathRequest,
   return jsonReply(document)
 }
 
-const rootPaths = (discovery: Discovery, { signingKey }: Authenticating): string[] =>
+const rootPaths = (discovery: Discovery, { signingKey, gates }: Authenticating): string[] =>
   [
     ...(signingKey === undefined ? [] : [discoveryPath, keysPath]),
     ...['/api', '/api/v1', '/apis', '/apis/', '/metrics', '/metrics/slis', '/openapi/v2', '/openapi/v3', '/openapi/v3/', '/version'],
     ...groupPaths(discovery),
-    ...checkPaths
+    ...checkPaths(gates),
+    ...zpagePaths(gates)
   ].sort()

@@ -1,61 +1,47 @@
-// Impersonation: a user who asks as another one (`kubectl --as`), as upstream's filter has it (endpoints/filters/impersonation.go).
-//
-// Whoever asks must be allowed to `impersonate` each thing it claims: the user, its groups, uid and extra fields. From there on it is that user.
+// Impersonation: a user who asks as another one (`kubectl --as`). If that is allowed, the request is the other user's from here on.
 
 import { fieldValues } from '../../../io/sockets/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
+import type { Gates } from '../../gates/index.js'
 import { errors } from '../../object/index.js'
 import { extraOf, valuesOf } from '../authentication/request-header.js'
-import { anonymous, authenticated, serviceAccount, type User, unauthenticated } from '../authentication/user.js'
-import { type Attributes, type Authorizing, requireAllowed } from '../authorization/authorizer.js'
+import type { User } from '../authentication/user.js'
+import { type Authorizing, attributesOf } from '../authorization/authorizer.js'
+import { ImpersonationModes, impersonate } from '../authorization/impersonation.js'
 import type { Incoming } from '../request/incoming.js'
+import { parseTarget } from '../request/request-info.js'
 import type { Filter } from './filter.js'
 
 const prefix = 'impersonate-'
-const accountName = /^system:serviceaccount:([^:]+):([^:]+)$/
 
-export const impersonation = ({ authorization }: { authorization: Authorizing }): Filter => ({
-  before({ incoming }) {
-    if (incoming.user === undefined) return
-    for (const name in incoming.headers) if (name.startsWith(prefix)) return impersonate(authorization, incoming.user, incoming)
+export function impersonation({ authorization, registry: { gates } }: { authorization: Authorizing; registry: { gates: Gates } }): Filter {
+  const modes = new ImpersonationModes(authorization)
+  function* become(user: User, incoming: Incoming): Flow<void> {
+    const wanted = wantedBy(incoming, gates)
+    if (wanted === undefined) return
+    const { method, url } = incoming
+    const allowed = yield* gates.has('ConstrainedImpersonation')
+      ? modes.impersonate(user, wanted, attributesOf(method, parseTarget(method, url)))
+      : impersonate(authorization, user, wanted)
+    incoming.user = allowed.user
+    incoming.audited?.impersonates(allowed.user, allowed.constraint)
   }
-})
+  return {
+    before({ incoming }) {
+      if (incoming.user === undefined) return
+      for (const name in incoming.headers) if (name.startsWith(prefix)) return become(incoming.user, incoming)
+    }
+  }
+}
 
-function* impersonate(authorization: Authorizing, user: User, incoming: Incoming): Flow<void> {
+function wantedBy(incoming: Incoming, gates: Gates): User | undefined {
   const [name = ''] = fieldValues(incoming, 'impersonate-user')
   const [uid = ''] = fieldValues(incoming, 'impersonate-uid')
   const groups = valuesOf(incoming, 'impersonate-group')
   const extra = extraOf(incoming, ['impersonate-extra-'])
-  if (name === '') {
-    if (uid === '' && groups.length === 0 && extra === undefined) return
-    throw errors.internalError('a request that impersonates groups, a uid or extra fields must impersonate a user, too (Impersonate-User)')
-  }
-  const check = (attributes: Attributes): Flow<void> => requireAllowed(authorization, user, attributes)
-  const account = accountName.exec(name)
-  const [, namespace = '', accountOf = ''] = account ?? []
-  yield* check(account === null ? claim('users', name) : { ...claim('serviceaccounts', accountOf), namespace })
-  for (const group of groups) yield* check(claim('groups', group))
-  const group = 'authentication.k8s.io'
-  for (const [key, values] of Object.entries(extra ?? {})) {
-    for (const value of values) yield* check({ ...claim('userextras', value), group, subresource: key })
-  }
-  if (uid !== '') yield* check({ ...claim('uids', uid), group })
-  const own = groups.length > 0 || account === null ? groups : serviceAccount(namespace, accountOf).groups
-  incoming.user = { name, groups: withLogin(name, own), ...(uid === '' ? {} : { uid }), ...(extra === undefined ? {} : { extra }) }
-  incoming.audited?.impersonates(incoming.user)
-}
-
-const claim = (resource: string, name: string): Attributes => ({
-  verb: 'impersonate',
-  group: '',
-  resource,
-  subresource: '',
-  namespace: '',
-  name
-})
-
-/** Everybody belongs to those who have logged in, or to those who have not, unless the groups given say which. */
-function withLogin(name: string, groups: readonly string[]): readonly string[] {
-  if (name === anonymous.name) return groups.includes(unauthenticated) ? groups : [...groups, unauthenticated]
-  return groups.includes(authenticated) || groups.includes(unauthenticated) ? groups : [...groups, authenticated]
+  const wanted = { name, groups, ...(uid === '' ? {} : { uid }), ...(extra === undefined ? {} : { extra }) }
+  if (name !== '') return wanted
+  if (uid === '' && groups.length === 0 && extra === undefined) return undefined
+  const why = 'a request that impersonates groups, a uid or extra fields must impersonate a user, too (Impersonate-User)'
+  throw gates.has('ImpersonationBadRequest') ? errors.badRequest(why) : errors.internalError(why)
 }

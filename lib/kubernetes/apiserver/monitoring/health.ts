@@ -4,10 +4,11 @@
 // cluster has is stored: whoever waited for `/healthz` or `/readyz` finds the namespace `default`. So these checks fail and pass together.
 // `/livez` passes before, as upstream's does within its grace period: the components ask it whether a server answers at all.
 // A real etcd is asked at each `/healthz` and `/readyz`, so that a load balancer leaves a server that is cut off from it.
-// There is no check of what is not here: identities of apiservers, tracking of legacy tokens.
+// There is no check of what is not here: identities and peers of apiservers, a loopback certificate, tracking of legacy tokens.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { expositionType, type Family, formatFamilies, type Sample } from '../../../runtime/std/index.js'
+import type { Gates } from '../../gates/index.js'
 import { errors } from '../../object/index.js'
 import type { Reply } from '../request/call.js'
 import type { Query } from '../request/request-info.js'
@@ -17,7 +18,8 @@ import type { Monitoring } from './metrics.js'
 const hooks = [
   ...['start-apiserver-admission-initializer', 'generic-apiserver-start-informers', 'priority-and-fairness-config-consumer'],
   ...['priority-and-fairness-filter', 'start-apiextensions-informers', 'start-apiextensions-controllers', 'crd-informer-synced'],
-  ...['start-system-namespaces-controller', 'start-cluster-authentication-info-controller', 'start-service-ip-repair-controllers'],
+  ...['start-system-namespaces-controller', 'start-cluster-authentication-info-controller', 'storage-readiness'],
+  'start-service-ip-repair-controllers',
   ...['rbac/bootstrap-roles', 'scheduling/bootstrap-system-priority-classes', 'priority-and-fairness-config-producer'],
   ...['bootstrap-controller', 'start-kubernetes-service-cidr-controller', 'start-kube-aggregator-informers'],
   ...['apiservice-status-local-available-controller', 'apiservice-status-remote-available-controller'],
@@ -41,10 +43,8 @@ interface Check {
 }
 
 /** Under which each check stands alone. */
-export const checkPaths: readonly string[] = probes.flatMap(probe => [
-  `/${probe}`,
-  ...namesOf(probe, false).map(name => `/${probe}/${name}`)
-])
+export const checkPaths = (gates: Gates): readonly string[] =>
+  probes.flatMap(probe => [`/${probe}`, ...namesOf(probe, false, gates).map(name => `/${probe}/${name}`)])
 
 /** `name`: one of the checks, or '' for all. */
 export function* answerHealth(monitoring: Monitoring, probe: Probe, name: string, query: Query, hasBegun: boolean): Flow<Reply> {
@@ -87,19 +87,20 @@ function* checksOf(monitoring: Monitoring, probe: Probe, hasBegun: boolean): Flo
     if (name === 'kms-providers') return services?.join(', ') ?? ''
     return isStarted || always.includes(name) ? '' : 'not finished'
   }
-  const checks = namesOf(probe, services !== undefined).map(name => ({ name, whyNot: whyNot(name) }))
+  const checks = namesOf(probe, services !== undefined, monitoring.gates).map(name => ({ name, whyNot: whyNot(name) }))
   for (const check of checks) monitoring.metrics.checked(probe, check.name, check.whyNot === '')
   return checks
 }
 
-function namesOf(probe: Probe, hasKeyServices: boolean): string[] {
+function namesOf(probe: Probe, hasKeyServices: boolean, gates: Gates): string[] {
+  const own = hooks.filter(name => !name.endsWith('/storage-readiness') || gates.has('WatchCacheInitializationPostStartHook'))
   const [first, last] = probe === 'readyz' ? [['etcd-readiness', 'informer-sync'], ['shutdown']] : [[], []]
-  return [...['ping', 'log', 'etcd', ...(hasKeyServices ? ['kms-providers'] : []), ...first], ...hooks, ...lastHooks, ...last]
+  return [...['ping', 'log', 'etcd', ...(hasKeyServices ? ['kms-providers'] : []), ...first], ...own, ...lastHooks, ...last]
 }
 
 const encoder = new TextEncoder()
 
-const textReply = (status: number, text: string): Reply => ({
+export const textReply = (status: number, text: string): Reply => ({
   status,
   contentType: 'text/plain; charset=utf-8',
   body: encoder.encode(text)

@@ -6,6 +6,7 @@
 import { processPort } from '../../../io/process/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { Durations, expositionType, type Family, formatFamilies, type Labels, type Sample } from '../../../runtime/std/index.js'
+import { allGates, stateOf, versionOf } from '../../gates/index.js'
 import type { AuditLog } from '../audit/audit-log.js'
 import { serverVersion } from '../context/server-version.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
@@ -24,6 +25,8 @@ export interface Monitoring extends Storage {
   readonly metrics: Metrics
   readonly flowControl: FlowControl
   readonly audit: AuditLog | undefined
+  readonly flags: Readonly<Record<string, string>>
+  readonly startedMs: number
 }
 
 /** Requests of one kind. */
@@ -185,12 +188,24 @@ export function* answerMetrics(monitoring: Monitoring): Flow<Reply> {
   const families = [
     ...metrics.families(ctx.nowMs),
     ...flowControl.families(),
+    featuresOf(monitoring),
     ...objectsOf(monitoring),
     ...auditOf(monitoring),
     buildInfo(serverVersion(monitoring.gates)),
     ...(yield* processOf(monitoring))
   ]
   return { status: 200, contentType: expositionType, body: new TextEncoder().encode(formatFamilies(families)) }
+}
+
+function featuresOf({ gates }: Monitoring): Family {
+  const samples = allGates.flatMap(name => {
+    const { stage = 'removed' } = stateOf(name, versionOf(gates)) ?? {}
+    const labels = { name, stage: stage === 'stable' ? '' : stage.toUpperCase() }
+    return stage === 'removed' ? [] : { labels, value: Number(gates.has(name)) }
+  })
+  // What these two switch shows in the gates themselves.
+  const stages = ['Alpha', 'Beta'].map(stage => ({ labels: { name: `All${stage}`, stage: stage.toUpperCase() }, value: 0 }))
+  return gauge('kubernetes_feature_enabled', 'Whether a feature gate is on.', [...stages, ...samples])
 }
 
 function auditOf({ audit }: Monitoring): Family[] {

@@ -44,7 +44,7 @@ export interface Call {
 /** What the audit log says of a request. Whoever serves the request notes here what they know (audit/audited-request.ts). */
 export interface AuditRecord {
   wants(level: 'Request' | 'RequestResponse'): boolean
-  impersonates(user: User): void
+  impersonates(user: User, constraint: string | undefined): void
   annotate(key: string, value: string): void
   asksWith(object: ApiObject): void
   patches(patch: unknown): void

@@ -22,7 +22,7 @@ import type {
   StoreWatchBatch
 } from '../../../store/storage/index.js'
 import { errors } from '../../object/index.js'
-import { type EncryptionTransformer, faultText } from './encryption/encryption-transformer.js'
+import type { EncryptionTransformer } from './encryption/encryption-transformer.js'
 
 /** Failures that say something of the request; any member would answer the same. */
 const final = new Set([
@@ -119,11 +119,12 @@ export class StoreClient {
 
   /** Returns one page, which may have fewer keys than the limit. Throws a StatusError if an object cannot be decrypted. */
   *range(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeAnswer>> {
-    const read = yield* this.#range(query, deadlineMs)
+    const read = yield* this.rawRange(query, deadlineMs)
     return read.ok ? { ok: true, value: { ...read.value, kvs: yield* this.#opened(read.value.kvs, query.end !== undefined) } } : read
   }
 
-  *#range(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeAnswer>> {
+  /** The same without decrypting. */
+  *rawRange(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeAnswer>> {
     const page = query.end === undefined ? query : { ...query, bytesMax: pageBytes }
     return yield* this.#read(deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'range', page))
   }
@@ -132,9 +133,8 @@ export class StoreClient {
     const transformer = this.#transformer
     const opened = transformer === undefined ? kvs : yield* transformer.decrypted(kvs)
     if (transformer === undefined || opened.length === kvs.length) return opened
-    const { key = '' } = kvs.find(one => transformer.faultOf(one.key) !== undefined) ?? {}
-    const why = transformer.faultOf(key) ?? ''
-    throw errors.internalError(isList ? faultText(key, why) : why)
+    const keys = kvs.flatMap(({ key }) => (transformer.faultOf(key) === undefined ? [] : key))
+    throw isList ? transformer.listError(keys) : transformer.readError(keys[0] ?? '')
   }
 
   /** Returns all that `pages` reads. */
@@ -152,7 +152,7 @@ export class StoreClient {
     take: (page: readonly StoreKeyValue[]) => void
   ): Flow<'done' | 'compacted' | 'failed'> {
     for (let { key } = range; ; ) {
-      const page = yield* this.#range({ key, end: range.end, revision, limit: pageKeys, packed: true }, this.#around.nowMs + timeoutMs)
+      const page = yield* this.rawRange({ key, end: range.end, revision, limit: pageKeys, packed: true }, this.#around.nowMs + timeoutMs)
       if (!page.ok) return page.error.code === 'compacted' ? 'compacted' : 'failed'
       take(this.#transformer === undefined ? page.value.kvs : yield* this.#transformer.decrypted(page.value.kvs))
       const last = page.value.kvs.at(-1)

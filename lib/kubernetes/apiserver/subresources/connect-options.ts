@@ -3,6 +3,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, errors, writeJson } from '../../object/index.js'
+import { decide } from '../authorization/authorizer.js'
 import type { Call } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
 import { flag, parseTarget } from '../request/request-info.js'
@@ -19,12 +20,23 @@ export function* admitConnection(registry: Registry, call: Call, incoming: Incom
   const object = { kind, apiVersion: 'v1', ...optionsOf(call, incoming) }
   const asked = writeJson(object)
   yield* registry.admission.admitWhole({ operation: 'CONNECT', call, object: object as ApiObject, old: undefined, dryRun: false })
+  if (registry.gates.has('AuthorizePodWebsocketUpgradeCreatePermission')) yield* requireCreate(registry, call, incoming)
   if (writeJson(object) === asked) return [call, incoming]
   const url = urlOf(call, incoming, object)
   return [
     { ...call, query: parseTarget(incoming.method, url).query },
     { ...incoming, url }
   ]
+}
+
+/** A WebSocket begins with a GET, but the right to read does not let anybody into a pod. */
+function* requireCreate({ authorization }: Registry, { user, target, resource }: Call, { record }: Incoming): Flow<void> {
+  if (target.verb === 'create' || target.subresource === 'proxy') return
+  const attributes = { ...target, verb: 'create' }
+  const { decision, reason = '' } = yield* decide(authorization, user, attributes)
+  if (decision === 'allow') return
+  record?.lacks(attributes)
+  throw errors.forbidden(resource.groupResource, target.name, reason)
 }
 
 function optionsOf({ target: { subresource, rest }, query }: Call, { url }: Incoming): Options {

@@ -2,7 +2,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Scale, scaleTable, toScale, validateScale } from '../../kinds/index.js'
-import { type ApiObject, cloneJson, errors, field, withLabelWording } from '../../object/index.js'
+import { type ApiObject, cloneJson, errors, field } from '../../object/index.js'
 import type { Admission } from '../admission/plugin.js'
 import { attribute, setEntries } from '../apply/fields.js'
 import { entriesOfParent, entriesOfScale } from '../apply/scale-entries.js'
@@ -83,8 +83,8 @@ function* changeScale(registry: Registry, call: Call, options: string, wantedOf:
     yield* registry.admission.admit(ofScale)
     const replicas = asked.spec?.replicas ?? 0
     // A custom object is checked by its own rules.
-    const faults = resource.kind.schema === undefined ? validateScale(asked, registry.gates) : []
-    if (faults.length > 0) throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, target.name, withLabelWording(faults, registry.gates))
+    const faults = resource.kind.schema === undefined ? validateScale(asked) : []
+    if (faults.length > 0) throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, target.name, faults)
     const stale = resource.kind.schema === undefined && preconditionFault(found, asked.metadata.uid || undefined, undefined)
     if (stale) throw errors.conflict({ ...resource.groupResource, resource: `${resource.kind.plural}/scale` }, target.name, stale)
     const object = cloneJson(current)

@@ -5,6 +5,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, type FieldError, field, formatTime } from '../../object/index.js'
+import { typeText } from '../apply/configuration.js'
 import { type Bound, entryAnew, issueToken, mountedSeconds, nodeOf } from '../authentication/service-account/tokens.js'
 import type { Call, Reply } from '../request/call.js'
 import { jsonReply } from '../request/presentation.js'
@@ -13,6 +14,7 @@ import type { SubresourceRegistry } from './handlers.js'
 
 interface TokenRequest extends ApiObject {
   spec?: {
+    attestations?: Record<string, string[]>
     audiences?: string[]
     expirationSeconds?: number
     boundObjectRef?: { kind?: string; apiVersion?: string; name?: string; uid?: string }
@@ -38,7 +40,7 @@ export function* requestToken(registry: SubresourceRegistry, call: Call): Flow<R
   checkAccount(request, account)
   const { issuers } = registry.authentication
   const seconds = request.spec?.expirationSeconds ?? secondsDefault
-  const faults = faultsOf(seconds)
+  const faults = attestationFaults(request) ?? faultsOf(seconds)
   if (faults.length > 0) throw errors.invalid({ group, kind: 'TokenRequest' }, '', faults)
   const aud = request.spec?.audiences?.length ? request.spec.audiences : [...issuers]
   const spec = { ...request.spec, audiences: aud, expirationSeconds: seconds }
@@ -65,6 +67,15 @@ function checkAccount({ metadata: { name, uid } }: ApiObject, { metadata: accoun
   throw errors.conflict({ group, resource: 'TokenRequest' }, account.name ?? '', why)
 }
 
+const isWebhook = ({ apiVersion, kind = '' }: { apiVersion?: string; kind?: string } = {}): boolean =>
+  apiVersion === 'admissionregistration.k8s.io/v1' && /^(?:Validating|Mutating)WebhookConfiguration$/.test(kind)
+
+/** Only tokens for webhooks have attestations, and `boundTo` refuses those. */
+function attestationFaults({ spec: { attestations = {}, boundObjectRef } = {} }: TokenRequest): readonly FieldError[] | undefined {
+  if (Object.keys(attestations).length === 0 || isWebhook(boundObjectRef)) return undefined
+  return [field.invalid('spec.attestations', attestations, 'attestations may only be specified with a webhook bound object reference')]
+}
+
 function faultsOf(seconds: number): readonly FieldError[] {
   const path = 'spec.expirationSeconds'
   if (seconds < secondsMin) return [field.invalid(path, seconds, 'may not specify a duration less than 10 minutes')]
@@ -80,8 +91,11 @@ function* boundTo(
   if (boundObjectRef === undefined) return {}
   const { kind = '', apiVersion = '', name = '', uid = '' } = boundObjectRef
   const plural = apiVersion === 'v1' ? getOwn({ Pod: 'pods', Secret: 'secrets', Node: 'nodes' }, kind) : undefined
-  if (plural === undefined)
-    throw errors.badRequest(`cannot bind token to object of type ${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`)
+  if (plural === undefined) {
+    const isGated = registry.gates.has('TokenAttestations') && isWebhook(boundObjectRef)
+    const why = isGated ? ' (feature gate APIServerWebhookAuthenticationToken is disabled)' : ''
+    throw errors.badRequest(`cannot bind token to object of type ${typeText(apiVersion, kind)}${why}`)
+  }
   const object = (yield* entryAnew(registry, plural, plural === 'nodes' ? '' : target.namespace, { name }))?.object()
   if (object === undefined) throw errors.notFound({ group: '', resource: plural }, name)
   const known = object.metadata.uid ?? ''

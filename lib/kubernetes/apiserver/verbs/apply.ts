@@ -71,7 +71,7 @@ export class Applier {
     this.#call = call
     this.#expected = expected
     this.#typed = { schemas: registry.schemas, schemaName: expected.schemaName }
-    this.#stated = readConfiguration(call.body, expected, validation, call.warnings)
+    this.#stated = readConfiguration(call.body, expected, validation, call.warnings, registry.gates)
     call.audited?.patches(this.#stated)
     this.#applier = managerOf(registry, call, expected.apiVersion)
     const fault = conformityFault(this.#stated, this.#typed)

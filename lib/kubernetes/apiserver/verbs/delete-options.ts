@@ -9,6 +9,7 @@ import { integer } from './list-options.js'
 
 const schemaName = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions'
 const policies = ['Foreground', 'Background', 'Orphan']
+const unsafe = 'ignoreStoreReadErrorWithClusterBreakingPotential'
 
 export function deleteOptionsOf(scheme: Scheme, call: Call): DeleteOptions {
   const options = statedOptions(scheme, call)
@@ -16,7 +17,19 @@ export function deleteOptionsOf(scheme: Scheme, call: Call): DeleteOptions {
   const { orphanWarning } = call.resource.kind
   const isSilent = options.propagationPolicy === undefined && options.orphanDependents === undefined
   if (orphanWarning !== undefined && isSilent) warn(call, [orphanWarning])
-  return checkedOptions(options)
+  if (!scheme.gates.has('AllowUnsafeMalformedObjectDeletion')) return checkedOptions(options)
+  if (call.body.length === 0 && flag(call.query, unsafe)) options[unsafe] = true
+  return checkedOptions(options, options[unsafe] ? unsafeFaults(options, call) : [])
+}
+
+export const isUnsafe = ({ gates }: Scheme, options: DeleteOptions): boolean =>
+  options[unsafe] === true && gates.has('AllowUnsafeMalformedObjectDeletion')
+
+function unsafeFaults(options: DeleteOptions, { target }: Call): FieldError[] {
+  const others = ['propagationPolicy', 'orphanDependents', 'gracePeriodSeconds', 'preconditions'] as const
+  const whys = others.flatMap(name => (options[name] === undefined ? [] : `cannot be set together with .${name}`))
+  if (whys.length === 0 && target.name === '') whys.push('is not allowed with DELETECOLLECTION, try again after removing the option')
+  return whys.map(why => field.invalid(unsafe, true, why))
 }
 
 type Stating = Pick<Call, 'body' | 'contentType' | 'query' | 'target'>
@@ -25,7 +38,7 @@ export const statedOptions = (scheme: Pick<Scheme, 'decoders'>, call: Stating): 
   call.body.length > 0 ? bodyOptions(scheme, call) : queryOptions(call.query, call.target.name !== '')
 
 /** Throws if they cannot be. */
-export function checkedOptions(options: DeleteOptions): DeleteOptions {
+export function checkedOptions(options: DeleteOptions, more: readonly FieldError[] = []): DeleteOptions {
   const { propagationPolicy: policy, orphanDependents, dryRun = [] } = options
   const faults: FieldError[] = []
   if (policy !== undefined && orphanDependents !== undefined) {
@@ -35,6 +48,7 @@ export function checkedOptions(options: DeleteOptions): DeleteOptions {
     faults.push(field.notSupported('propagationPolicy', policy, [...policies, 'nil']))
   }
   if (dryRun.some(value => value !== 'All')) faults.push(field.notSupported('dryRun', dryRun, ['All']))
+  faults.push(...more)
   if (faults.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', faults)
   // Upstream reads a negative grace as one second.
   return (options.gracePeriodSeconds ?? 0) < 0 ? { ...options, gracePeriodSeconds: 1 } : options

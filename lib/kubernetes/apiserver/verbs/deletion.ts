@@ -7,16 +7,18 @@ import { statusReply } from '../request/presentation.js'
 import { admittedOptions, decideDeletion, isDue } from '../resources/deletion-rules.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import { type Changed, change, type Decision, type Found } from './change.js'
-import { deleteOptionsOf } from './delete-options.js'
+import { deleteOptionsOf, isUnsafe } from './delete-options.js'
 import { listOptionsOf } from './list-options.js'
 import { readPage } from './page.js'
 import { entryReply, listPresentation, listReply } from './reading.js'
 import type { Registry } from './registry.js'
+import { removeUnreadable } from './unsafe-deletion.js'
 import { removal } from './update.js'
 
 export function* remove(registry: Registry, call: Call): Flow<Reply> {
   const { resource, target } = call
   const options = deleteOptionsOf(registry, call)
+  if (isUnsafe(registry, options)) return yield* removeUnreadable(registry, call, isDryRun(options))
   const changed = yield* removeOne(registry, call, options)
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
   if (changed.removed && resource.kind.answersDeleted !== true) {

@@ -85,8 +85,8 @@ export function* readPage(registry: Registry, call: Call, shown: Presentation, o
 
 /** Throws if an object under that prefix cannot be decrypted: a list without it would say that it is gone. */
 export function checkReadable({ transformer }: Registry, prefix: string): void {
-  const fault = transformer.faultUnder(prefix)
-  if (fault !== undefined) throw errors.internalError(fault)
+  const keys = transformer.unreadableUnder(prefix)
+  if (keys.length > 0) throw transformer.listError(keys)
 }
 
 function* pageAt(reading: Reading, revision: number, start: string, continued: boolean): Flow<Page> {

@@ -4,6 +4,7 @@
 // makes is an invalid one.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import type { Gates } from '../../gates/index.js'
 import {
   type ApiObject,
   applyJsonPatch,
@@ -80,7 +81,7 @@ type Patched = (current: ApiObject, warnings: Set<string>) => ApiObject
 export function patchOf(registry: Registry, call: Call, expected: Expected): Patched {
   const type = bodyType(call.contentType, call.resource.kind.schema === undefined ? acceptedPatches : ofCustomKinds)
   const validation = fieldValidationOf(call.query, 'PatchOptions')
-  const { value, faults } = readPatch(call.body, type, validation)
+  const { value, faults } = readPatch(call.body, type, validation, registry.gates)
   call.audited?.patches(value)
   const apply = (current: Json): PatchResult => {
     // Its paths are those of what the client saw, nulls included.
@@ -136,7 +137,7 @@ interface ReadPatch {
 
 const decoder = new TextDecoder()
 
-function readPatch(body: Uint8Array, type: string, validation: FieldValidation): ReadPatch {
+function readPatch(body: Uint8Array, type: string, validation: FieldValidation, gates: Gates): ReadPatch {
   const isJsonPatch = type === patchTypes.json
   const refusal = (why: string): StatusError =>
     errors.badRequest(validation === 'Ignore' || type === patchTypes.strategic ? why : `error decoding patch: ${why}`)
@@ -145,6 +146,7 @@ function readPatch(body: Uint8Array, type: string, validation: FieldValidation):
   try {
     value = parseJson(text) as Json
   } catch (error) {
+    if (gates.has('EarlyPatchDecoding') && error instanceof SyntaxError) throw errors.badRequest('invalid JSON patch')
     throw refusal(error instanceof Error ? error.message : String(error))
   }
   if (Array.isArray(value) !== isJsonPatch || typeof value !== 'object' || value === null) {

@@ -31,8 +31,8 @@ export function entryReply({ ctx }: Registry, { resource, accepted }: Call, entr
 
 /** What cannot be decrypted is not missing. */
 function missing({ transformer }: Registry, { resource, target }: Call): StatusError {
-  const fault = transformer.faultOf(keyOf(resource, target.namespace, target.name))
-  return fault === undefined ? errors.notFound(resource.groupResource, target.name) : errors.internalError(fault)
+  const key = keyOf(resource, target.namespace, target.name)
+  return transformer.faultOf(key) === undefined ? errors.notFound(resource.groupResource, target.name) : transformer.readError(key)
 }
 
 export function* list(registry: Registry, call: Call): Flow<Reply> {

@@ -1,7 +1,17 @@
 // Selection: which objects of a cacher a list or a watch is about: a namespace, a name, labels, fields.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { errors, exactField, type FieldSelector, matchesFields, matchesLabels, parseFieldSelector, parseLabelSelector, type Selector, labelWording } from '../../object/index.js'
+import {
+  errors,
+  exactField,
+  type FieldSelector,
+  labelWording,
+  matchesFields,
+  matchesLabels,
+  parseFieldSelector,
+  parseLabelSelector,
+  type Selector
+} from '../../object/index.js'
 import type { Call } from '../request/call.js'
 import type { Presentation } from '../request/presentation.js'
 import type { Entry } from '../storage/watch-cache/entry.js'

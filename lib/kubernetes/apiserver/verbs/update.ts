@@ -2,7 +2,18 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforePartUpdate, beforeStatusUpdate, beforeUpdate, dropGatedFields, type Judgement, warningsOf } from '../../kinds/index.js'
-import { type ApiObject, cloneJson, errors, type FieldError, field, keepTimes, StatusError, shallowCopy, withSpellingOf, withLabelWording } from '../../object/index.js'
+import {
+  type ApiObject,
+  cloneJson,
+  errors,
+  type FieldError,
+  field,
+  keepTimes,
+  StatusError,
+  shallowCopy,
+  withLabelWording,
+  withSpellingOf
+} from '../../object/index.js'
 import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
 import { attribute, attributeNew } from '../apply/fields.js'

@@ -12,7 +12,6 @@ import type { CacheReader } from '../storage/storage.js'
 import { type Amounts, foreignUsages, type Measured, type Scraping } from './foreign-usage.js'
 
 const usageTimeoutMs = 5_000
-const apiVersion = 'metrics.k8s.io/v1beta1'
 
 const amounts = ({ cpuCores, memoryBytes }: Amounts): object => ({
   cpu: `${Math.round(cpuCores * 1e9)}n`,
@@ -22,7 +21,7 @@ const amounts = ({ cpuCores, memoryBytes }: Amounts): object => ({
 const timesOf = ({ atMs, windowMs }: Measured): object => ({ timestamp: formatTime(atMs), window: `${windowMs / 1000}s` })
 
 /** NodeMetrics: one, or those whose labels are selected. */
-export function* nodeMetrics(reader: Scraping, { name }: ResourceRequest, query: Query): Flow<object> {
+export function* nodeMetrics(reader: Scraping, { name, version }: ResourceRequest, query: Query): Flow<object> {
   const nodes = selected<Node>(reader, 'nodes', '', name, query)
   const items: object[] = []
   const foreign = yield* foreignUsages(
@@ -34,11 +33,11 @@ export function* nodeMetrics(reader: Scraping, { name }: ResourceRequest, query:
     const usage = foreign.has(node) ? foreign.get(node) : yield* usageOf(node)
     if (usage !== undefined) items.push({ metadata: shown(metadata), ...timesOf(usage), usage: amounts(usage) })
   }
-  return answered('NodeMetrics', 'nodes', name, items)
+  return answered(version, 'NodeMetrics', 'nodes', name, items)
 }
 
 /** PodMetrics: one, or those of a namespace, or all. */
-export function* podMetrics(reader: Scraping, { name, namespace }: ResourceRequest, query: Query): Flow<object> {
+export function* podMetrics(reader: Scraping, { name, namespace, version }: ResourceRequest, query: Query): Flow<object> {
   const pods = selected<Pod>(reader, 'pods', namespace, name, query)
   const usages = yield* foreignUsages(
     reader,
@@ -56,10 +55,11 @@ export function* podMetrics(reader: Scraping, { name, namespace }: ResourceReque
     const containers = used.containers.map(one => ({ name: one.name, usage: amounts(one) }))
     items.push({ metadata: shown(metadata), ...timesOf(usage), containers })
   }
-  return answered('PodMetrics', 'pods', name, items)
+  return answered(version, 'PodMetrics', 'pods', name, items)
 }
 
-function answered(kind: string, resource: string, name: string, items: readonly object[]): object {
+function answered(version: string, kind: string, resource: string, name: string, items: readonly object[]): object {
+  const apiVersion = `metrics.k8s.io/${version}`
   if (name === '') return { kind: `${kind}List`, apiVersion, metadata: {}, items }
   const [item] = items
   if (item === undefined) throw errors.notFound({ group: 'metrics.k8s.io', resource }, name)

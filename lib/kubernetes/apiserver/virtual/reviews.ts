@@ -2,7 +2,16 @@
 // who am I (kubectl auth whoami), whose token is this.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type ApiObject, errors, type FieldError, field, formatTime, labelValueFaults, qualifiedNameFaults } from '../../object/index.js'
+import {
+  type ApiObject,
+  errors,
+  type FieldError,
+  field,
+  formatTime,
+  labelValueFaults,
+  qualifiedNameFaults,
+  withLabelWording
+} from '../../object/index.js'
 import { type User, userInfoOf } from '../authentication/user.js'
 import { decide, rulesFor } from '../authorization/authorizer.js'
 import type { ResourceRequest } from '../request/request-info.js'
@@ -51,12 +60,12 @@ interface TokenReview extends ApiObject {
 const group = 'authorization.k8s.io'
 
 export function* reviewAccess(context: VirtualContext, user: User, review: AccessReview): Flow<object> {
-  refuse([...faultsOf(review), ...metadataFaults(review)])
+  refuse([...faultsOf(context, review), ...metadataFaults(review)])
   return { ...review, status: yield* mayThey(context, user, review) }
 }
 
 export function* reviewSubject(context: VirtualContext, _user: User, review: SubjectReview): Flow<object> {
-  refuse([...faultsOf(review), ...subjectFaults(review), ...metadataFaults(review)])
+  refuse([...faultsOf(context, review), ...subjectFaults(review), ...metadataFaults(review)])
   return { ...review, status: yield* mayThey(context, subjectOf(review), review) }
 }
 
@@ -70,7 +79,7 @@ export function* reviewLocalSubject(
   const { resourceAttributes: asked, nonResourceAttributes: path } = review.spec ?? {}
   const { namespace: _, ...meta } = review.metadata
   const faults = [
-    ...faultsOf(review),
+    ...faultsOf(context, review),
     ...subjectFaults(review),
     ...metadataFaults({ ...review, metadata: meta }, 'must be empty except for namespace')
   ]
@@ -114,13 +123,20 @@ function refuse(faults: readonly FieldError[]): void {
   if (faults.length > 0) throw errors.invalid({ group, kind: '' }, '', faults)
 }
 
-function faultsOf({ spec: { resourceAttributes: asked, nonResourceAttributes: path } = {} }: AccessReview): FieldError[] {
+function faultsOf(
+  { gates }: VirtualContext,
+  { spec: { resourceAttributes: asked, nonResourceAttributes: path } = {} }: AccessReview
+): FieldError[] {
+  const why = 'exactly one of nonResourceAttributes or resourceAttributes must be specified'
+  if (gates.has('AccessReviewUnionErrors') && !asked === !path) return [field.invalid('spec', path && shown(path), why)]
   if (asked !== undefined && path !== undefined)
     return [field.invalid('spec.nonResourceAttributes', shown(path), 'cannot be specified in combination with resourceAttributes')]
   if (asked !== undefined)
-    return [...selectorFaults('fieldSelector', asked.fieldSelector), ...selectorFaults('labelSelector', asked.labelSelector)]
+    return [
+      ...selectorFaults('fieldSelector', asked.fieldSelector),
+      ...withLabelWording(selectorFaults('labelSelector', asked.labelSelector), gates)
+    ]
   if (path !== undefined) return []
-  const why = 'exactly one of nonResourceAttributes or resourceAttributes must be specified'
   return [field.invalid('spec.resourceAttributes', null, why)]
 }
 

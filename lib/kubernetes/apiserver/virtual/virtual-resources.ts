@@ -1,6 +1,7 @@
 // Virtual resources: those that store nothing: a POST is a question, or a command; a GET shows what somebody else knows. A new one is a line in the list.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import type { Gates } from '../../gates/index.js'
 import { ownGroup, ownNames, ownVersion } from '../../names/index.js'
 import { errors } from '../../object/index.js'
 import type { RequestAuthenticator } from '../authentication/request-authenticator.js'
@@ -78,7 +79,7 @@ export const virtualResources: readonly VirtualResource[] = [
   virtual('authorization.k8s.io', 'SubjectAccessReview', reviewSubject)
 ]
 
-const withUsage = [...virtualResources, usage('NodeMetrics', 'nodes', false, nodeMetrics), usage('PodMetrics', 'pods', true, podMetrics)]
+const usages = [usage('NodeMetrics', 'nodes', false, nodeMetrics), usage('PodMetrics', 'pods', true, podMetrics)]
 
 const own = Object.entries(ownNames).map(
   ([plural, { kind, verbs }]): VirtualResource => ({
@@ -93,8 +94,10 @@ const own = Object.entries(ownNames).map(
 )
 
 /** Usage is an add-on's to tell upstream, so a plain server does not. Without a main thread there is nobody to ask for actors and faults. */
-export const virtualsOf = (isPlain: boolean, hasMain: boolean): readonly VirtualResource[] => [
-  ...(isPlain ? virtualResources : withUsage),
+export const virtualsOf = (isPlain: boolean, hasMain: boolean, gates: Gates): readonly VirtualResource[] => [
+  ...virtualResources,
+  ...(isPlain || !gates.has('ResourceMetricsV1') ? [] : usages.map(one => ({ ...one, version: 'v1' }))),
+  ...(isPlain ? [] : usages),
   ...(hasMain ? own : [])
 ]
 

@@ -1,7 +1,7 @@
 // Environment: which names the expressions of webhooks and admission policies have, and of which types they are (apiserver,
 // pkg/admission/plugin/cel/compile.go).
 
-import { type Gates } from '../../gates/index.js'
+import type { Gates } from '../../gates/index.js'
 import type { Messages, Variables } from '../checking/checker.js'
 import { formatType, listOf, mapOf, type Type, types } from '../checking/typing.js'
 import { type Compiled, compileExpression } from '../compile.js'
@@ -129,7 +129,12 @@ export class Environment {
 
   /** An expression that gives a part of an object, or a JSON Patch. */
   compileMutation(expression: string, gives: 'Object' | 'list(JSONPatch)'): Compiled | string {
-    const result = compileExpression(expression, { variables: this.#variables, gates: this.#gates, sizeAt: () => undefined, messages: this.#patchTypes })
+    const result = compileExpression(expression, {
+      variables: this.#variables,
+      gates: this.#gates,
+      sizeAt: () => undefined,
+      messages: this.#patchTypes
+    })
     if (!result.ok) return result.fault
     const given = formatType(result.compiled.type)
     return given === gives ? result.compiled : `must evaluate to ${gives} but got ${given}`

@@ -2,6 +2,7 @@
 //
 // Guarantee: it ends. What all expressions together may cost is the budget; who exceeds it throws `BudgetExceeded`.
 
+import type { Gates } from '../../gates/index.js'
 import type { Compiled } from '../compile.js'
 import type { Authorizer } from '../library/authorization.js'
 import { evaluationCostMax } from '../limits.js'
@@ -18,6 +19,7 @@ export interface Subject {
   readonly namespaceObject?: unknown
   readonly params?: unknown
   readonly authorizer?: Authorizer
+  readonly gates?: Gates
 }
 
 /** A fault has upstream's words. */
@@ -31,10 +33,16 @@ export class BudgetExceeded extends Error {
 
 export class Evaluation {
   left: number
+  readonly #gates: Gates | undefined
   readonly #names: Readonly<Record<string, Value>>
 
-  constructor(environment: Environment, { object, oldObject, request, namespaceObject, params, authorizer }: Subject, budget: number) {
+  constructor(
+    environment: Environment,
+    { object, oldObject, request, namespaceObject, params, authorizer, gates }: Subject,
+    budget: number
+  ) {
     this.left = budget
+    this.#gates = gates
     const names: Record<string, Value> = {
       object: readUntyped(object),
       oldObject: readUntyped(oldObject),
@@ -54,7 +62,7 @@ export class Evaluation {
   }
 
   #run({ program }: Compiled): Value {
-    const meter = new Meter(evaluationCostMax)
+    const meter = new Meter(evaluationCostMax, this.#gates)
     let value: Value
     try {
       value = program.run(this.#names, meter)

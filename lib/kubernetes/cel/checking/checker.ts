@@ -1,7 +1,7 @@
 // Checker: finds the type of every part of an expression, and which functions its calls may mean. Its faults are cel-go's (checker/checker.go), and
 // it goes on after one, so that an author sees all of them.
 
-import { type Gates } from '../../gates/index.js'
+import type { Gates } from '../../gates/index.js'
 import { functionsOf, type Overload, typeNames } from '../library/index.js'
 import {
   type Binding,

@@ -1,7 +1,16 @@
 // Formats: well-known forms of names and texts, and why a text has not that form (apiserver, pkg/cel/library/format.go).
 
-import { type Meter } from '../values/meter.js'
-import { dns1035LabelFaults, dns1123LabelFaults, dns1123SubdomainFaults, labelValueFaults, type NameCheck, parseTime, qualifiedNameFaults, labelWording } from '../../object/index.js'
+import {
+  dns1035LabelFaults,
+  dns1123LabelFaults,
+  dns1123SubdomainFaults,
+  labelValueFaults,
+  labelWording,
+  type NameCheck,
+  parseTime,
+  qualifiedNameFaults
+} from '../../object/index.js'
+import type { Meter } from '../values/meter.js'
 import { List, nothing, Optional, Special } from '../values/value.js'
 import { type Library, typeNames } from './signature.js'
 import { parseUrl } from './urls.js'

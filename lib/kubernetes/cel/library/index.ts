@@ -1,12 +1,12 @@
 // Library: every function that a rule may call, by its name (apiserver, pkg/cel/environment/base.go).
 
-import { type Gates } from '../../gates/index.js'
-import { lists } from './lists.js'
+import type { Gates } from '../../gates/index.js'
 import { addresses } from './addresses.js'
 import { authorization } from './authorization.js'
 import { collections } from './collections.js'
 import { conversions } from './conversions.js'
 import { formats } from './formats.js'
+import { lists } from './lists.js'
 import { operators } from './operators.js'
 import { optionals } from './optionals.js'
 import { patches } from './patches.js'

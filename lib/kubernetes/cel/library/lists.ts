@@ -73,6 +73,14 @@ export const lists: Library = {
   },
   reverse: { 'list(A).() -> list(A)': ({ items }: List) => new List([...items].reverse()) },
   distinct: { 'list(A).() -> list(A)': distinct },
-  sort: each(comparable, type => `list(${type}).() -> list(${type})`, () => (list: List, meter: Meter) => sortBy(list, list, meter)),
-  '@sortByAssociatedKeys': each(comparable, type => `list(A).(list(${type})) -> list(A)`, () => sortBy)
+  sort: each(
+    comparable,
+    type => `list(${type}).() -> list(${type})`,
+    () => (list: List, meter: Meter) => sortBy(list, list, meter)
+  ),
+  '@sortByAssociatedKeys': each(
+    comparable,
+    type => `list(A).(list(${type})) -> list(A)`,
+    () => sortBy
+  )
 }

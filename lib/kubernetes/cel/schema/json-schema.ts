@@ -61,7 +61,10 @@ export function withHeader(schema: RuleSchema): RuleSchema {
   const names = metadata?.properties
   const isSaid = [kind, apiVersion, names?.name, names?.generateName].every(part => part?.type === 'string') && metadata?.type === 'object'
   if (isSaid) return schema
-  const known = withHeaders.get(schema) ?? { ...schema, properties: { ...schema.properties, ...header, ...(names && { metadata: metadataOf(names) }) } }
+  const known = withHeaders.get(schema) ?? {
+    ...schema,
+    properties: { ...schema.properties, ...header, ...(names && { metadata: metadataOf(names) }) }
+  }
   withHeaders.set(schema, known)
   return known
 }

@@ -1,7 +1,7 @@
 // Macros: calls that are written out before anything is checked. What they are written out to decides their cost, so it is upstream's
 // (cel-go: parser/macro.go, cel/library.go, ext/comprehensions.go).
 
-import { type Feature } from '../../gates/index.js'
+import type { Feature } from '../../gates/index.js'
 import { type Binding, type Expression, type Fold, gathered, type Name } from './expression.js'
 import { SyntaxFault } from './source.js'
 

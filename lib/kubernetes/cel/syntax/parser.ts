@@ -1,11 +1,11 @@
 // Parser: reads an expression by descending through CEL's grammar. It stops at the first fault, in the words of upstream's parser where
 // these can be told without it.
 
-import { type Gates } from '../../gates/index.js'
+import type { Gates } from '../../gates/index.js'
 import { Uint } from '../values/value.js'
 import type { Call, Expression, Literal } from './expression.js'
 import { bytesOf, type Token, textOf, tokensOf } from './lexer.js'
-import { bind, macros, type Macro } from './macros.js'
+import { bind, type Macro, macros } from './macros.js'
 import { SyntaxFault } from './source.js'
 
 /** As cel-go's defaults. */
@@ -233,7 +233,9 @@ class Parser {
   }
 
   #invoke(at: number, name: string, parts: readonly Expression[], target?: Expression): Expression {
-    const macro = this.#macros.find(one => one.name === name && one.isMember === (target !== undefined) && one.counts.includes(parts.length))
+    const macro = this.#macros.find(
+      one => one.name === name && one.isMember === (target !== undefined) && one.counts.includes(parts.length)
+    )
     if (macro !== undefined) return this.#checked(macro.expand({ at, parts, target: target as Expression }))
     if (this.#hasBindings && name === 'bind' && parts.length === 3 && target?.kind === 'name' && target.name === 'cel') {
       return this.#checked(bind(at, parts))

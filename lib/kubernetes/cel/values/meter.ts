@@ -4,7 +4,7 @@
 // are not here (joining lists), so `work` counts what is really done: items and characters that were touched. Both have a limit, and neither is time,
 // so an expression ends in the same place on every machine.
 
-import { type Gates } from '../../gates/index.js'
+import type { Gates } from '../../gates/index.js'
 
 /** Steps for each unit of cost that may be spent. */
 const workPerCost = 20

@@ -124,7 +124,7 @@ const conditionsMax = 64
 export function checkMatchConditions(
   faults: Faults,
   conditions: readonly MatchCondition[] | undefined,
-  environment = new Environment({})
+  environment = new Environment({ gates: faults.gates })
 ): void {
   if (conditions === undefined) return
   if (conditions.length > conditionsMax) faults.tooMany('matchConditions', conditions.length, conditionsMax)

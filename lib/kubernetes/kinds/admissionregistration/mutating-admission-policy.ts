@@ -1,6 +1,7 @@
 // MutatingAdmissionPolicy: changes that requests get, as expressions. Before 1.36 it is served as v1beta1, where it is asked for.
 
 import type { Environment } from '../../cel/index.js'
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, column, type FieldError } from '../../object/index.js'
 import { defineKind } from '../definition.js'
@@ -33,8 +34,8 @@ export const changingOperations = ['CREATE', 'UPDATE']
 const reinvocations = ['IfNeeded', 'Never']
 const patchTypes = ['ApplyConfiguration', 'JSONPatch']
 
-function validatePolicy({ spec }: MutatingAdmissionPolicy): readonly FieldError[] {
-  const faults = new Faults('spec')
+function validatePolicy({ spec }: MutatingAdmissionPolicy, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('spec', gates)
   const { environment } = checkPolicy(faults, spec, changingOperations)
   if ((spec.mutations ?? []).length === 0) faults.required('mutations', 'mutations must contain at least one item')
   faults.each('mutations', spec.mutations, (_faults, mutation) => checkMutation(faults, mutation, environment))

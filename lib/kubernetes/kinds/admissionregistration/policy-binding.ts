@@ -14,6 +14,7 @@ import {
 import { type KindDefinition, specChanged } from '../definition.js'
 import type { Faults } from '../faults.js'
 import { checkMatch, defaultMatch, type MatchResources } from './match-rules.js'
+import { staticNames } from './static-names.js'
 
 export interface PolicyBindingSpec {
   matchResources?: MatchResources
@@ -28,9 +29,10 @@ export interface ParamRef {
   selector?: LabelSelector
 }
 
-type Shared = 'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells'
+type Shared = 'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells' | keyof typeof staticNames
 
 export const policyBindingDefinition: Required<Pick<KindDefinition<ApiObject & { spec: PolicyBindingSpec }>, Shared>> = {
+  ...staticNames,
   allowUnconditionalUpdate: false,
   defaults: binding => {
     binding.spec ??= {}

@@ -14,6 +14,7 @@ import {
 import { type KindDefinition, specChanged } from '../definition.js'
 import type { Faults } from '../faults.js'
 import { checkMatch, checkMatchConditions, defaultMatch, failurePolicies, type MatchCondition, type MatchResources } from './match-rules.js'
+import { staticNames } from './static-names.js'
 
 export interface PolicySpec {
   failurePolicy?: string
@@ -24,7 +25,7 @@ export interface PolicySpec {
 }
 
 type Policy = ApiObject & { spec: PolicySpec }
-type Shared = 'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells'
+type Shared = 'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells' | keyof typeof staticNames
 
 /** `counted` is the column that shows how much the policy does. */
 export function policyDefinition<T extends Policy>(
@@ -32,6 +33,7 @@ export function policyDefinition<T extends Policy>(
   countOf: (policy: T) => number
 ): Required<Pick<KindDefinition<T>, Shared>> {
   return {
+    ...staticNames,
     allowUnconditionalUpdate: false,
     defaults: policy => {
       policy.spec ??= {}
@@ -63,8 +65,8 @@ export function checkPolicy(faults: Faults, spec: PolicySpec, operations?: reado
     if ((spec.matchConstraints.resourceRules ?? []).length === 0) faults.required('matchConstraints.resourceRules')
     if (operations !== undefined) checkOperations(faults, 'matchConstraints', spec.matchConstraints, operations)
   }
-  const environment = new Environment({ hasParams: spec.paramKind !== undefined })
-  const ofMessages = new Environment({ hasParams: spec.paramKind !== undefined, hasAuthorizer: false })
+  const environment = new Environment({ gates: faults.gates, hasParams: spec.paramKind !== undefined })
+  const ofMessages = new Environment({ gates: faults.gates, hasParams: spec.paramKind !== undefined, hasAuthorizer: false })
   checkMatchConditions(faults, spec.matchConditions, environment)
   faults.each('variables', spec.variables, (_faults, variable) => checkVariable(faults, variable, { environment, ofMessages }))
   return { environment, ofMessages }

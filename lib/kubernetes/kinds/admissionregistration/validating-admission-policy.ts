@@ -1,6 +1,7 @@
 // ValidatingAdmissionPolicy: rules that requests keep, as expressions.
 
 import type { Environment } from '../../cel/index.js'
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, byteLength, type Condition, column, type FieldError, qualifiedNameFaults } from '../../object/index.js'
 import { checkConditions } from '../conditions.js'
@@ -32,8 +33,8 @@ export const validatingAdmissionPolicyKind: Kind<ValidatingAdmissionPolicy> = de
   statusResets: nothingButStatus,
   prepareForStatusUpdate: keepAllBeside,
   validate: validatePolicy,
-  validateStatusUpdate: ({ status }) => {
-    const faults = new Faults('status')
+  validateStatusUpdate: ({ status }, _old, gates) => {
+    const faults = new Faults('status', gates)
     faults.each('typeChecking.expressionWarnings', status?.typeChecking?.expressionWarnings, (_faults, { fieldRef = '', warning }) => {
       faults.needs('warning', warning)
       faults.needs('fieldRef', fieldRef.trim())
@@ -45,8 +46,8 @@ export const validatingAdmissionPolicyKind: Kind<ValidatingAdmissionPolicy> = de
 
 const annotationsMax = 20
 
-function validatePolicy({ metadata, spec }: ValidatingAdmissionPolicy): readonly FieldError[] {
-  const faults = new Faults('spec')
+function validatePolicy({ metadata, spec }: ValidatingAdmissionPolicy, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('spec', gates)
   const { environment, ofMessages } = checkPolicy(faults, spec)
   const { validations = [], auditAnnotations = [] } = spec
   if (validations.length === 0 && auditAnnotations.length === 0) {

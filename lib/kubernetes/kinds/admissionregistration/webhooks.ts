@@ -1,5 +1,6 @@
 // Webhooks: what validating and mutating ones have in common: whom to ask, of what, and how long.
 
+import type { Gates } from '../../gates/index.js'
 import {
   type ApiObject,
   age,
@@ -24,6 +25,7 @@ import {
   matchPolicies,
   type Rule
 } from './match-rules.js'
+import { staticNames } from './static-names.js'
 
 export interface Webhook {
   admissionReviewVersions?: string[]
@@ -69,6 +71,7 @@ export function webhookConfiguration<T extends Webhook>(
   own: { readonly defaults?: (webhook: T) => void; readonly check?: (faults: Faults, webhook: T) => void } = {}
 ) {
   return {
+    ...staticNames,
     allowUnconditionalUpdate: false,
     defaults: ({ webhooks }) => {
       for (const webhook of webhooks ?? []) {
@@ -77,17 +80,36 @@ export function webhookConfiguration<T extends Webhook>(
       }
     },
     generationChanged: ({ webhooks }, old) => !semanticEqual(webhooks, old.webhooks),
-    validate: ({ webhooks }) => validateWebhooks(webhooks, own.check),
+    validate: ({ webhooks }, gates) => validateWebhooks(webhooks, own.check, gates),
+    warnings: (object, old, gates) => [
+      ...staticNames.warnings(object, old, gates),
+      ...(gates?.has('ExcludeAdmissionWebhookVirtualResources') ? (object.webhooks ?? []).flatMap(reviewWarnings) : [])
+    ],
     columns: [nameColumn, column('Webhooks', 'How many there are.', 'integer'), ageColumn],
     cells: ({ metadata, webhooks }, nowMs) => [metadata.name ?? '', webhooks?.length ?? 0, age(metadata.creationTimestamp, nowMs)]
   } satisfies Partial<KindDefinition<WebhookConfiguration<T>>>
 }
 
+/** By group. No webhook is called for them. */
+const reviews = new Map([
+  ['authentication.k8s.io', ['selfsubjectreviews', 'tokenreviews']],
+  ['authorization.k8s.io', ['localsubjectaccessreviews', 'selfsubjectaccessreviews', 'selfsubjectrulesreviews', 'subjectaccessreviews']]
+])
+
+const reviewWarnings = ({ rules = [] }: Webhook, index: number): string[] =>
+  rules.flatMap(({ apiGroups, resources }, at) =>
+    [...new Set(apiGroups)]
+      .filter(group => reviews.has(group))
+      .flatMap(group => [...new Set(resources)].filter(one => reviews.get(group)?.includes(one)).map(one => `${one}.${group}`))
+      .map(name => `webhooks[${index}].rules[${at}]: ${name} is excluded from admission webhooks; this rule will have no effect`)
+  )
+
 function validateWebhooks<T extends Webhook>(
   webhooks: readonly T[] | undefined,
-  checkOwn: ((faults: Faults, webhook: T) => void) | undefined
+  checkOwn: ((faults: Faults, webhook: T) => void) | undefined,
+  gates: Gates | undefined
 ): readonly FieldError[] {
-  const faults = new Faults()
+  const faults = new Faults('', gates)
   const seen = new Set<string>()
   faults.each('webhooks', webhooks, (_faults, webhook) => {
     checkWebhook(faults, webhook)

@@ -1,10 +1,17 @@
 // CustomResourceDefinition: makes kinds of objects that this server did not know.
 
 import { names } from '../../names/index.js'
-import { createdColumn, formatTime, nameColumn, subdomainName, column, wideColumn } from '../../object/index.js'
+import { column, createdColumn, formatTime, nameColumn, subdomainName, wideColumn } from '../../object/index.js'
 import { defineKind, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
 import type { Kind } from '../kind.js'
-import { type CustomResourceDefinition, cleanupFinalizer, type DefinitionSpec, type DefinitionStatus, withCondition, isEstablished } from './definition.js'
+import {
+  type CustomResourceDefinition,
+  cleanupFinalizer,
+  type DefinitionSpec,
+  type DefinitionStatus,
+  isEstablished,
+  withCondition
+} from './definition.js'
 import { definitionFaults, definitionStatusFaults, definitionUpdateFaults } from './definition-rules.js'
 import { definitionWarnings } from './definition-warnings.js'
 

@@ -1,12 +1,12 @@
 // Default rules: what is filled in is what the schema there demands (apiextensions-apiserver, pkg/apiserver/schema/defaulting/validation.go).
 
-import { type Gates } from '../../gates/index.js'
+import type { Gates } from '../../gates/index.js'
 import { cloneJson, type FieldError, field } from '../../object/index.js'
 import { itemsOf, type JsonSchema } from './json-schema.js'
 import { decodeBy } from './objects/decoding.js'
 import { schemaOf } from './objects/object-schema.js'
 import { embeddedFaults } from './objects/part-validation.js'
-import { valueFaults, unrelated } from './objects/value-validation.js'
+import { unrelated, valueFaults } from './objects/value-validation.js'
 import { isPlain } from './schema-shape.js'
 
 export function defaultFaults(schema: JsonSchema, path: string, gates: Gates): readonly FieldError[] {
@@ -24,7 +24,8 @@ function visit(schema: JsonSchema, path: string, faults: FieldError[], gates: Ga
   if (isPlain(schema)) return
   const isObject = schema['x-kubernetes-embedded-resource'] === true
   const within = isObject ? undefined : around
-  if (schema.default !== undefined) faults.push(...(within === undefined ? faultsOf(schema, path, gates) : faultsWithin(schema, path, within)))
+  if (schema.default !== undefined)
+    faults.push(...(within === undefined ? faultsOf(schema, path, gates) : faultsWithin(schema, path, within)))
   const items = itemsOf(schema)
   if (items !== undefined) visit(items, `${path}.items`, faults, gates, within && (value => within([value])))
   for (const name in schema.properties) {

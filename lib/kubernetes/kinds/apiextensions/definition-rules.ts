@@ -2,8 +2,8 @@
 //
 // What all versions have in common upstream keeps once, above them, and so are its paths: `spec.validation`, `spec.subresources`.
 
-import { type Gates } from '../../gates/index.js'
 import { definitionFaults as ruleFaults } from '../../cel/index.js'
+import type { Gates } from '../../gates/index.js'
 import { deepEqual, dns1035LabelFaults, dns1123SubdomainFaults, type FieldError, field } from '../../object/index.js'
 import { checkClient, checkReviewVersions } from '../admissionregistration/webhooks.js'
 import { Faults } from '../faults.js'

@@ -1,14 +1,18 @@
 // Definition warnings: what a definition says that nobody acts on.
 
-import { type Gates } from '../../gates/index.js'
+import type { Gates } from '../../gates/index.js'
 import { field } from '../../object/index.js'
 import type { CustomResourceDefinition } from './definition.js'
-import { type JsonSchema, someSchema, itemsOf } from './json-schema.js'
+import { itemsOf, type JsonSchema, someSchema } from './json-schema.js'
 import { isKnownFormat } from './objects/formats.js'
 import { isPlain } from './schema-shape.js'
 
 /** What was said before is not told again. */
-export function definitionWarnings(definition: CustomResourceDefinition, old: CustomResourceDefinition | undefined, gates?: Gates): readonly string[] {
+export function definitionWarnings(
+  definition: CustomResourceDefinition,
+  old: CustomResourceDefinition | undefined,
+  gates?: Gates
+): readonly string[] {
   const before = new Set(old === undefined ? [] : textsOf(old, gates))
   return [...new Set(textsOf(definition, gates))].filter(text => !before.has(text))
 }

@@ -55,8 +55,8 @@ export const podDisruptionBudgetKind: Kind<PodDisruptionBudget> = defineKind<Pod
   prepareForUpdate: keepStatus,
   generationChanged: specChanged,
   validate: validateBudget,
-  validateStatusUpdate: ({ status }) => {
-    const faults = new Faults('status')
+  validateStatusUpdate: ({ status }, _old, gates) => {
+    const faults = new Faults('status', gates)
     checkConditions(faults, status?.conditions)
     for (const name of counts) faults.nonNegative(name, status?.[name])
     return faults.errors

@@ -204,6 +204,22 @@ t.test('keys change, and without its key an object is not lost', async t => {
   t.match(stored(cluster, key), /^\{"kind":"Secret"/, 'decrypted by writing it anew')
 })
 
+t.test('since 1.37 a list names an unreadable object, and it can be deleted', async t => {
+  const cluster = await TestCluster.start({ gates: { kubernetesVersion: '1.37' } })
+  t.teardown(() => cluster.close())
+  const key = '/registry/secrets/default/a'
+  put(cluster, key, Buffer.from(written.secrets, 'base64'))
+  await cluster.until('a fault', async () => (await cluster.get(secrets)).status === 500)
+  t.hasStrict((await cluster.get(secrets)).body, { reason: 'StoreReadError', details: { kind: 'secrets', causes: [{ field: key }] } })
+  t.match((await cluster.remove(`${secrets}/a`)).body.message, 'StorageError: corrupt object')
+  const unsafe = `${secrets}/a?ignoreStoreReadErrorWithClusterBreakingPotential=true`
+  t.hasStrict(await cluster.remove(`${unsafe}&dryRun=All`), { status: 200 })
+  t.not(stored(cluster, key), '')
+  t.hasStrict(await cluster.remove(unsafe), { status: 200 })
+  t.hasStrict(await cluster.post(secrets, { metadata: { name: 'a' } }), { status: 201 })
+  t.hasStrict(await cluster.get(secrets), { status: 200 })
+})
+
 // What a kube-apiserver 1.34 wrote with the plugin of this test and its `key-one`: Secret `a` in `default`.
 const writtenByService =
   'azhzOmVuYzprbXM6djI6dHVybmVyOgrUA9cVLTfOup6DkqSI3l0rXsAOZEKXyt8/ICc2hjLClJ/PQYqoxaZ4rdLTXvRrjmD4jZDbz6Ebdda/TuKA9mIJ2K' +

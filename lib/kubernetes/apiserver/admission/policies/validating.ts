@@ -28,8 +28,13 @@ export const validatingPolicies: Plugin = {
   }
 }
 
+const failureKey = 'validation.policy.admission.k8s.io/validation_failure'
+const auditedFailuresMax = 50
+
 function* judge(context: PluginContext, attributes: Attributes, policies: readonly BoundPolicy[]): Flow<void> {
   let first: StatusError | undefined
+  const failures: object[] = []
+  const failuresMax = context.gates.has('AuditsAllPolicyFailures') ? auditedFailuresMax : 1
   for (const { policy, bindings } of policies) {
     const named = yield* isFor(context, attributes, policy.spec.matchConstraints)
     if (named === undefined) continue
@@ -45,7 +50,7 @@ function* judge(context: PluginContext, attributes: Attributes, policies: readon
       const objections = yield* objectionsTo(context, attributes, named, policy, binding, noted)
       const { validationActions: actions = [] } = binding.spec
       for (const objection of objections) {
-        if (actions.includes('Audit')) noteFailure(attributes, binding, objection)
+        if (actions.includes('Audit') && failures.length < failuresMax) failures.push(failureOf(binding, objection))
         if (actions.includes('Warn')) warn(attributes.admission.call, [warningOf(policy, binding, objection)])
         // What is wrong with the configuration itself refuses, whatever the binding wants.
         if (actions.includes('Deny') || objection.isOfBinding) first ??= refusalOf(attributes.admission, policy, binding, objection)
@@ -53,6 +58,7 @@ function* judge(context: PluginContext, attributes: Attributes, policies: readon
     }
     for (const [key, values] of noted) attributes.admission.call.audited?.annotate(`${policy.name}/${key}`, [...values].join(', '))
   }
+  if (failures.length > 0) attributes.admission.call.audited?.annotate(failureKey, JSON.stringify(failures))
   if (first !== undefined) throw first
 }
 
@@ -87,10 +93,9 @@ function* objectionsTo(
   return found
 }
 
-function noteFailure({ admission }: Attributes, { metadata, spec }: Binding, { message, index = 0 }: Objection): void {
+function failureOf({ metadata, spec }: Binding, { message, index = 0 }: Objection): object {
   const { policyName: policy, validationActions } = spec
-  const failure = { message, policy, binding: metadata.name, expressionIndex: index, validationActions }
-  admission.call.audited?.annotate('validation.policy.admission.k8s.io/validation_failure', JSON.stringify([failure]))
+  return { message, policy, binding: metadata.name, expressionIndex: index, validationActions }
 }
 
 const warningOf = ({ name }: Policy, { metadata }: Binding, { message }: Objection): string =>

@@ -7,6 +7,8 @@ import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
 import { addTo, concatBytes } from '../../../../runtime/std/index.js'
 import type { StoreKeyValue, StoreOp } from '../../../../store/storage/index.js'
+import type { Gates } from '../../../gates/index.js'
+import { errors, StatusError } from '../../../object/index.js'
 import type { ServerContext } from '../../context/context.js'
 import { type Catalogue, registryRoot } from '../../resources/catalogue.js'
 import { type EncryptedResources, encryptedHead, type Provider, providersFor, unencrypted } from './configuration.js'
@@ -15,6 +17,7 @@ import { envelopeOf, envelopes, seedType } from './kms-envelope.js'
 
 const timeoutMs = 10_000
 const retryMs = 10
+const listedFaultsMax = 100
 const headLength = encryptedHead.length
 const decoder = new TextDecoder('latin1')
 const encoder = new TextEncoder()
@@ -35,6 +38,8 @@ interface Locked<T extends Stored> {
 export class EncryptionTransformer {
   readonly #ctx: TransformerContext
   readonly #catalogue: Catalogue
+  /** Errors call an object corrupt, and those of lists name each one, so that it can be deleted. */
+  readonly #namesCorrupt: boolean
   #resources: EncryptedResources
   /** By key, why an object cannot be read. */
   readonly #faults = new Map<string, string>()
@@ -45,7 +50,8 @@ export class EncryptionTransformer {
   readonly #seen = new Map<string, string>()
   #places: { readonly edition: number; readonly byRoot: ReadonlyMap<string, readonly [string, string]> } | undefined
 
-  constructor(ctx: TransformerContext, catalogue: Catalogue, resources: EncryptedResources = []) {
+  constructor(ctx: TransformerContext, catalogue: Catalogue, resources: EncryptedResources = [], gates?: Gates) {
+    this.#namesCorrupt = gates?.has('AllowUnsafeMalformedObjectDeletion') === true
     this.#ctx = ctx
     this.#catalogue = catalogue
     this.#resources = resources
@@ -96,10 +102,28 @@ export class EncryptionTransformer {
     return this.#faults.size === 0 ? undefined : this.#faults.get(key)
   }
 
-  /** The same of the first one under a prefix. */
-  faultUnder(prefix: string): string | undefined {
-    for (const [key, why] of this.#faults) if (key.startsWith(prefix)) return faultText(key, why)
-    return undefined
+  unreadableUnder(prefix: string): string[] {
+    return [...this.#faults.keys()].filter(key => key.startsWith(prefix))
+  }
+
+  /** What a client is told of an object that cannot be read. */
+  readError(key: string): StatusError {
+    const why = this.faultOf(key) ?? ''
+    return errors.internalError(this.#namesCorrupt ? corruptText(key.slice(registryRoot.length - 1), why) : why)
+  }
+
+  /** The same of a list that has such objects. */
+  listError(keys: readonly string[]): StatusError {
+    const [first = ''] = keys
+    if (!this.#namesCorrupt) return errors.internalError(`unable to transform key ${JSON.stringify(first)}: ${this.faultOf(first) ?? ''}`)
+    const listed = [...keys].sort().slice(0, listedFaultsMax)
+    const causes = listed.map(key => ({ reason: 'UnexpectedServerResponse', message: corruptText(key, this.faultOf(key)), field: key }))
+    const cut = keys.length < listedFaultsMax ? [] : [{ reason: 'FieldValueTooMany', message: 'too many errors, the list is truncated' }]
+    const [group, resource] = this.#resourceOf(first)
+    const more = listed.length > 1 ? ` (and ${listed.length - 1} more)` : ''
+    const message = `failed to read one or more ${errors.resourceText({ group, resource })} from the storage: ${causes[0]?.message}${more}`
+    const details = { name: 'list', ...(group && { group }), kind: resource, causes: [...causes, ...cut] }
+    return new StatusError({ ...errors.storageError(message).status, reason: 'StoreReadError', details })
   }
 
   /** Whether it would be stored in another way if it was written now. */
@@ -246,11 +270,14 @@ export class EncryptionTransformer {
 
   #providersOf(key: string): readonly Provider[] {
     if (this.#resources.length === 0) return unencrypted
+    if (!key.startsWith(registryRoot) || key.startsWith('ranges/', registryRoot.length)) return unencrypted
+    return providersFor(this.#resources, ...this.#resourceOf(key))
+  }
+
+  #resourceOf(key: string): readonly [group: string, resource: string] {
     const [first = '', second = ''] = key.slice(registryRoot.length).split('/', 2)
-    if (!key.startsWith(registryRoot) || first === 'ranges') return unencrypted
     const places = this.#placesNow()
-    const [group, resource] = places.get(first) ?? places.get(`${first}/${second}`) ?? (first.includes('.') ? [first, second] : ['', first])
-    return providersFor(this.#resources, group, resource)
+    return places.get(first) ?? places.get(`${first}/${second}`) ?? (first.includes('.') ? [first, second] : ['', first])
   }
 
   /** Under which names the store has the resources that are served. */
@@ -269,7 +296,9 @@ function* none(): Flow<undefined> {
   return undefined
 }
 
-export const faultText = (key: string, why: string): string => `unable to transform key ${JSON.stringify(key)}: ${why}`
+const corruptText = (key: string, why = ''): string =>
+  `StorageError: corrupt object, Code: 7, Key: ${key}, ResourceVersion: 0, ` +
+  `AdditionalErrorMsg: data from the storage is not transformable revision=0: ${why}`
 
 const unknownFault = (providers: readonly Provider[], text: string): string => {
   if (providers.every(({ prefix }) => prefix === '')) return 'identity transformer tried to read encrypted data'

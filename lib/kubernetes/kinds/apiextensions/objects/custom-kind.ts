@@ -16,7 +16,7 @@ import {
   type TableColumn,
   writeJson
 } from '../../../object/index.js'
-import { defineKind, keepStatus, scaleSubresource, statusSubresource, nothingButStatus } from '../../definition.js'
+import { defineKind, keepStatus, nothingButStatus, scaleSubresource, statusSubresource } from '../../definition.js'
 import type { ConversionWebhook, Kind } from '../../kind.js'
 import { type CustomResourceDefinition, type DefinitionColumn, type DefinitionVersion, servedVersions } from '../definition.js'
 import type { JsonSchema } from '../json-schema.js'
@@ -29,7 +29,11 @@ import { scaleAt } from './scaling.js'
 type CustomObject = ApiObject & { status?: unknown }
 
 /** `read`: the definition once more, whole: it is large, and not kept. */
-export function customKinds(definition: CustomResourceDefinition, read: () => CustomResourceDefinition, gates = defaultGates): readonly Kind[] {
+export function customKinds(
+  definition: CustomResourceDefinition,
+  read: () => CustomResourceDefinition,
+  gates = defaultGates
+): readonly Kind[] {
   const { versions = [], conversion } = definition.spec
   const storage = versions.find(version => version.storage === true)
   if (storage === undefined) return []
@@ -65,7 +69,12 @@ interface Made {
   readonly schema: () => ObjectSchema
 }
 
-function kindOf(definition: CustomResourceDefinition, version: DefinitionVersion, read: () => CustomResourceDefinition, gates: Gates): Made {
+function kindOf(
+  definition: CustomResourceDefinition,
+  version: DefinitionVersion,
+  read: () => CustomResourceDefinition,
+  gates: Gates
+): Made {
   const { spec, status, metadata } = definition
   const { plural = '', singular = '', kind = '', listKind = '', shortNames = [], categories = [] } = status?.acceptedNames ?? {}
   const { group = '' } = spec

@@ -1,7 +1,7 @@
 // Object rules: all that is checked of a custom object when it is written, in upstream's order (registry/customresource/strategy.go).
 
-import { type Gates } from '../../../gates/index.js'
 import { type ObjectRules as Expressions, objectCostMax, rulesOf } from '../../../cel/index.js'
+import type { Gates } from '../../../gates/index.js'
 import { type ApiObject, type FieldError, field } from '../../../object/index.js'
 import { type JsonSchema, partsOf } from '../json-schema.js'
 import { type ObjectSchema, objectSchemaOf } from './object-schema.js'
@@ -85,7 +85,9 @@ export class ObjectRules {
     const ofStatus = schema.properties?.status
     const { status } = object
     const faults = [
-      ...(ofStatus === undefined || status === undefined ? [] : valueFaults(status, ofStatus, 'status', old.status ?? unrelated, this.#gates)),
+      ...(ofStatus === undefined || status === undefined
+        ? []
+        : valueFaults(status, ofStatus, 'status', old.status ?? unrelated, this.#gates)),
       ...(this.#scale?.faults(object, false) ?? []),
       ...newIdentityFaults(object, old, schema)
     ]

@@ -1,7 +1,7 @@
 // Part validation: what holds of an object beyond the types and ranges that its schema demands: items of lists are distinct, and objects
 // within the object are such (apiextensions-apiserver, pkg/apiserver/schema/listtype and objectmeta).
 
-import { type Gates } from '../../../gates/index.js'
+import type { Gates } from '../../../gates/index.js'
 import {
   dns1035LabelFaults,
   type FieldError,

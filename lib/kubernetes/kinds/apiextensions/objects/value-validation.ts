@@ -3,10 +3,10 @@
 // Of several alternatives none of which holds, the faults of that which holds most are told, so what holds is counted as upstream counts it.
 // What was wrong before and has not changed is no fault of an update (apiextensions-apiserver, pkg/apiserver/validation/ratcheting.go).
 
-import { type Gates } from '../../../gates/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
+import type { Gates } from '../../../gates/index.js'
 import { deepEqual, type FieldError, field, isMap, writeJson } from '../../../object/index.js'
-import { isKnownFormat, isOfFormat, isInRange } from './formats.js'
+import { isInRange, isKnownFormat, isOfFormat } from './formats.js'
 import type { ObjectSchema, ValueRules } from './object-schema.js'
 import { matchesPattern } from './patterns.js'
 
@@ -14,7 +14,13 @@ import { matchesPattern } from './patterns.js'
 export const unrelated = Symbol('unrelated')
 
 /** `prefix`: the path of the value, which faults begin with. */
-export function valueFaults(value: unknown, schema: ObjectSchema, prefix = '', old: unknown = unrelated, gates?: Gates): readonly FieldError[] {
+export function valueFaults(
+  value: unknown,
+  schema: ObjectSchema,
+  prefix = '',
+  old: unknown = unrelated,
+  gates?: Gates
+): readonly FieldError[] {
   const check = new Check(prefix, gates?.has('CRDNumberFormats') === true)
   check.value(value, schema, old)
   if (check.faults.length < 2) return check.faults

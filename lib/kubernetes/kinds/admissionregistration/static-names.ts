@@ -1,0 +1,14 @@
+// Static names: upstream keeps a suffix for webhooks and policies that it loads from files. kabuki loads none, but reserves the same names.
+
+import type { Gates } from '../../gates/index.js'
+import { type ApiObject, type FieldError, field } from '../../object/index.js'
+
+const suffix = '.static.k8s.io'
+const reserved = `names ending with "${suffix}" are reserved for static manifest-based configurations and cannot be managed via the API`
+
+export const staticNames = {
+  validateNew: ({ metadata: { name } }: ApiObject, gates?: Gates): readonly FieldError[] =>
+    gates?.has('ManifestBasedAdmissionControlConfig') && name?.endsWith(suffix) ? [field.invalid('metadata.name', name, reserved)] : [],
+  warnings: ({ metadata: { name } }: ApiObject, _old: unknown, gates?: Gates): readonly string[] =>
+    gates?.has('StaticNameWarnings') && name?.endsWith(suffix) ? [`metadata.name: ${reserved}`] : []
+}

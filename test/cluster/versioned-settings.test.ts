@@ -1,0 +1,24 @@
+// Flags of the API server that only some versions accept.
+
+import t from 'tap'
+import { checkSettings } from '../../lib/cluster/versioned-settings.js'
+import { auditPolicyOf } from '../../lib/kubernetes/apiserver/index.js'
+import { type ClusterShape, defaultShape } from '../../lib/plan/index.js'
+
+const pem = (text: string): string => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`
+const check = (kubernetesVersion: string, settings: object) => () =>
+  checkSettings({ ...defaultShape, kubernetesVersion, settings } as ClusterShape, pem('AAAA') + pem('BBBB'))
+
+t.test('all groups in an audit policy', async t => {
+  const audit = auditPolicyOf({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ level: 'None', resources: [{ group: '*' }] }] })
+  t.throws(check('1.35', { audit }), /1\.36 or later/)
+  t.doesNotThrow(check('1.36', { audit }))
+})
+
+t.test('one authority for clients and proxies', async t => {
+  const proxies = { caPem: pem('BBBB'), allowedNames: [] }
+  t.doesNotThrow(check('1.34', { proxies }))
+  t.throws(check('1.35', { proxies }), /overlapping/)
+  t.doesNotThrow(check('1.35', { proxies: { ...proxies, allowedNames: ['proxy'] } }))
+  t.doesNotThrow(check('1.35', { proxies: { ...proxies, caPem: pem('CCCC') } }))
+})

@@ -1,0 +1,101 @@
+// Versions: requests that the versions of Kubernetes answer differently, as versions.txt has them. Its lines are those of attempts.txt, and:
+//
+//     GET /path => items.0.kind <= TYPE    shows that part of the answer, and accepts that media type
+//       1.35 422 Invalid …                 the answer from that version on
+//
+// `KABUKI_RECORD=1.37=https://127.0.0.1:6443` writes what a new kube-apiserver of that version says, which knows users.csv and has RBAC.
+
+import { readFileSync, writeFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import t from 'tap'
+import { parseTokenFile } from '../../../lib/kubernetes/apiserver/index.js'
+import { kubernetesVersions } from '../../../lib/kubernetes/gates/index.js'
+import { TestCluster } from './fixture-cluster.js'
+import { Play } from './fixture-play.js'
+import { partsOf, told } from './told.js'
+
+const file = 'test/kubernetes/apiserver/versions.txt'
+const [recorded, upstream] = process.env.KABUKI_RECORD?.split('=') ?? []
+const settleMs = 2_500 // Upstream acts on roles, definitions and policies a moment after they were made.
+const parts = partsOf(readFileSync(file, 'utf8')).map(part => part.split('\n'))
+const isRequest = (line: string): boolean => line !== '' && !line.startsWith('#')
+
+function expectedOf(answers: readonly string[], version: string): string[] {
+  const since = answers.map(line => line.slice(2, 6)).findLast(one => one <= version)
+  return answers.filter(line => line.startsWith(`  ${since}`)).map(line => line.slice(7))
+}
+
+async function answerOf(play: Play, line: string): Promise<string[]> {
+  const [asked = '', accept] = line.split(' <= ')
+  const [request = '', path] = asked.replaceAll('LONG', 'x'.repeat(64)).split(' => ')
+  const answer = await play.ask(request, accept)
+  const shown = path && answer.status < 400 ? [`  ${JSON.stringify(path.split('.').reduce((part, key) => part?.[key], answer.body))}`] : []
+  const lines = [...told(answer), ...shown, ...(play.warning ? [`  ${play.warning}`] : [])]
+  return lines.map(text => text.replaceAll('x'.repeat(64), 'LONG').trimEnd())
+}
+
+async function record(play: Play): Promise<void> {
+  const said: string[] = []
+  for (const [line = '', ...answers] of parts) {
+    said.push(line)
+    if (line.startsWith('#')) await sleep(settleMs)
+    if (!isRequest(line)) continue
+    let before: string[] = []
+    const lines = await answerOf(play, line)
+    for (const version of kubernetesVersions) {
+      const own = version === recorded ? lines : expectedOf(answers, version)
+      if (own.join() !== before.join()) said.push(...own.map(text => `  ${version} ${text}`))
+      before = own
+    }
+  }
+  writeFileSync(file, `${said.join('\n')}\n`)
+  play.close()
+}
+
+if (upstream !== undefined) await record(new Play(upstream))
+
+for (const kubernetesVersion of upstream === undefined ? kubernetesVersions : [])
+  t.test(kubernetesVersion, async t => {
+    const users = parseTokenFile(readFileSync('test/kubernetes/apiserver/users.csv', 'utf8'))
+    const cluster = await TestCluster.start({ listen: true, listedTokens: users.ok ? users.tokens : [], gates: { kubernetesVersion } })
+    const play = new Play(`https://127.0.0.1:${cluster.port}`)
+    t.teardown(() => {
+      play.close()
+      cluster.close()
+    })
+    for (const [line = '', ...answers] of parts)
+      if (isRequest(line)) t.strictSame(await answerOf(play, line), expectedOf(answers, kubernetesVersion), line)
+  })
+
+t.test('usage, flags, gates, and a pod that asks as its node', async t => {
+  const extra = { 'authentication.kubernetes.io/node-name': ['a'] }
+  const listedTokens = [
+    { token: 'admin-token', user: { name: 'admin', groups: ['system:masters'] } },
+    { token: 'agent-token', user: { name: 'system:serviceaccount:default:agent', groups: ['agents'], extra } }
+  ]
+  const gates = { kubernetesVersion: '1.37', featureGates: { ComponentStatusz: false } } as const
+  const cluster = await TestCluster.start({ listen: true, listedTokens, gates, settings: { flags: { v: '2' } } })
+  const play = new Play(`https://127.0.0.1:${cluster.port}`)
+  t.teardown(() => {
+    play.close()
+    cluster.close()
+  })
+  const get = async (path: string) => (await play.ask(`GET ${path}`)).body
+  t.hasStrict(await get('/apis/metrics.k8s.io'), { versions: [{ version: 'v1' }, { version: 'v1beta1' }] })
+  t.hasStrict(await get('/apis/metrics.k8s.io/v1/pods'), { apiVersion: 'metrics.k8s.io/v1', kind: 'PodMetricsList' })
+  t.match(await get('/flagz'), /^v=2$/m)
+  t.hasStrict(await get('/statusz'), { code: 404 })
+  t.match(await get('/metrics'), 'kubernetes_feature_enabled{name="ComponentStatusz",stage="BETA"} 0')
+
+  const [rbac, metadata] = ['/apis/rbac.authorization.k8s.io/v1', { name: 'agents' }]
+  const verbs = ['impersonate:associated-node', 'impersonate-on:associated-node:list']
+  await cluster.post(`${rbac}/clusterroles`, { metadata, rules: [{ apiGroups: ['*'], resources: ['nodes', 'services'], verbs }] })
+  await cluster.post(`${rbac}/clusterrolebindings`, {
+    metadata,
+    roleRef: { kind: 'ClusterRole', ...metadata },
+    subjects: [{ kind: 'Group', ...metadata }]
+  })
+  const asNode = async (node: string) => (await play.ask(`agent as system:node:${node}: GET /api/v1/services`)).status
+  await cluster.until('a pod may ask as its own node', async () => (await asNode('a')) === 200)
+  t.equal(await asNode('b'), 403)
+})
