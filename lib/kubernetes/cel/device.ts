@@ -3,6 +3,7 @@
 // Guarantee: an evaluation ends. A device that cannot be asked is a fault, never a match.
 
 import { getOwn, setOwn } from '../../runtime/std/index.js'
+import type { Gates } from '../gates/index.js'
 import { parseQuantity } from '../object/index.js'
 import { mapOf, type Type, types } from './checking/typing.js'
 import { type Compiled, compileExpression } from './compile.js'
@@ -52,13 +53,10 @@ function sizeAt([, field, ...inner]: readonly string[]): number | undefined {
   return inner.at(-1) === '@keys' ? driverCharactersMax : propertiesMax
 }
 
-/** `isShareable`: devices have the field of consumable capacity. */
-export function compileDeviceSelector(expression: string, isShareable = true): DeviceSelectorResult {
-  const result = compileExpression(expression, {
-    variables: { device: isShareable ? shareableType : deviceType },
-    sizeAt,
-    hasBindings: true
-  })
+/** `gates`: given for a new expression. */
+export function compileDeviceSelector(expression: string, gates?: Gates): DeviceSelectorResult {
+  const device = gates?.has('DRAConsumableCapacity') === false ? deviceType : shareableType
+  const result = compileExpression(expression, { variables: { device }, sizeAt, hasBindings: true, gates })
   if (!result.ok) return result
   const { compiled } = result
   const { kind, name } = compiled.type

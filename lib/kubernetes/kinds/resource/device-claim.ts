@@ -186,7 +186,7 @@ export function checkSelectors(faults: Faults, selectors: readonly DeviceSelecto
 
 function checkExpression(faults: Faults, expression: string): void {
   if (byteLength(expression) > expressionBytesMax) return faults.tooLong('cel.expression', expressionBytesMax)
-  const compiled = compileDeviceSelector(expression, faults.gates.has('DRAConsumableCapacity'))
+  const compiled = compileDeviceSelector(expression, faults.gates)
   if (compiled.ok) return
   if (compiled.isCostly === true) faults.forbidden('cel.expression', compiled.fault)
   else faults.invalid('cel.expression', expression, compiled.fault)
