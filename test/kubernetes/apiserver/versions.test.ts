@@ -83,6 +83,7 @@ t.test('usage, flags, gates, and a pod that asks as its node', async t => {
   const get = async (path: string) => (await play.ask(`GET ${path}`)).body
   t.hasStrict(await get('/apis/metrics.k8s.io'), { versions: [{ version: 'v1' }, { version: 'v1beta1' }] })
   t.hasStrict(await get('/apis/metrics.k8s.io/v1/pods'), { apiVersion: 'metrics.k8s.io/v1', kind: 'PodMetricsList' })
+  t.notMatch(await get('/metrics'), 'apiserver_storage_objects')
   t.match(await get('/flagz'), /^v=2$/m)
   t.hasStrict(await get('/statusz'), { code: 404 })
   t.match(await get('/metrics'), 'kubernetes_feature_enabled{name="ComponentStatusz",stage="BETA"} 0')

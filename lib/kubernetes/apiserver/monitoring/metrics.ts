@@ -218,7 +218,7 @@ function auditOf({ audit }: Monitoring): Family[] {
   ]
 }
 
-function objectsOf({ cache }: Monitoring): Family[] {
+function objectsOf({ cache, gates }: Monitoring): Family[] {
   const cachers = [...cache.cachers].map(({ format: { kind }, size }) => ({ group: kind.group, resource: kind.plural, size }))
   const named = cachers.map(({ group, resource, size }) => ({
     labels: { resource: group === '' ? resource : `${resource}.${group}` },
@@ -226,7 +226,9 @@ function objectsOf({ cache }: Monitoring): Family[] {
   }))
   const grouped = cachers.map(({ group, resource, size }) => ({ labels: { group, resource }, value: size }))
   return [
-    gauge('apiserver_storage_objects', 'Objects that are stored; deprecated upstream for apiserver_resource_objects.', named),
+    ...(gates.has('1.37')
+      ? []
+      : [gauge('apiserver_storage_objects', 'Objects that are stored; deprecated upstream for apiserver_resource_objects.', named)]),
     gauge('apiserver_resource_objects', 'Objects that are stored.', grouped)
   ]
 }
