@@ -4,6 +4,8 @@ import { parse } from 'yaml'
 import { type KubernetesVersion, minorOf } from '../../lib/kubernetes/gates/index.js'
 import { readSource } from './source.js'
 
+const featuresFile = 'k8s.io/kubernetes/pkg/features/kube_features.go'
+
 interface Spec {
   readonly default: boolean
   readonly lockToDefault: boolean
@@ -26,9 +28,12 @@ export function readGates(version: KubernetesVersion): Map<string, string> {
 /** By default a component stays compatible with the release before it, so a step that rules this out does not count. */
 function* listedGates(version: KubernetesVersion): Generator<[string, Spec]> {
   const list = readSource(version, 'k8s.io/kubernetes/test/compatibility_lifecycle/reference/versioned_feature_list.yaml')
+  // The list of 1.34 has the names of the constants, which are not always those of the gates.
+  const constants = readSource(version, featuresFile).matchAll(/(\w+) featuregate\.Feature = "(\w+)"/g)
+  const names = new Map([...constants].map(([, constant, name]) => [constant, name]))
   for (const { name, versionedSpecs } of parse(list) as { name: string; versionedSpecs: Spec[] }[]) {
     const spec = versionedSpecs.findLast(one => minorOf(one.minCompatibilityVersion ?? '1.0') < minorOf(version))
-    if (spec !== undefined) yield [name === 'CPUCFSQuotaPeriod' ? `Custom${name}` : name, spec] // 1.34 lists its constant.
+    if (spec !== undefined) yield [names.get(name) ?? name, spec]
   }
 }
 
@@ -46,7 +51,7 @@ function* libraryGates(version: KubernetesVersion): Generator<[string, Spec]> {
 }
 
 function readNeeds(version: KubernetesVersion): Map<string, string> {
-  const code = readSource(version, 'k8s.io/kubernetes/pkg/features/kube_features.go').replace(/\/\/.*/g, '')
+  const code = readSource(version, featuresFile).replace(/\/\/.*/g, '')
   const table = /^var defaultKubernetesFeatureGateDependencies .*?\n(.*?)^\}/ms.exec(code)?.[1]?.replace(/\w+[.(]/g, '') ?? ''
   return new Map(
     [...table.matchAll(/(\w+): +\{([^}]*)\}/g)].map(([, name = '', needs = '']) => [name, needs.match(/\w+/g)?.join(' ') ?? ''])
