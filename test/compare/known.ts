@@ -100,6 +100,11 @@ export const known: readonly Known[] = [
     is: /^Event\[.*FailedScheduling: .*persistentvolumeclaim "[\w-]+" is being deleted/,
     why: 'the garbage collector deletes a pod and its claim side by side: a scheduler tells this if it hears of the claim first'
   },
+  {
+    at: /^statefulset-claims: /,
+    is: /^Event\[.*FailedUpdate: .*could not update claim .*the object has been modified/,
+    why: 'the StatefulSet controller tells this if the volume controller has written a new claim just before it'
+  },
 
   // Upstream's accidents.
   {
