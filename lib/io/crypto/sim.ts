@@ -25,6 +25,7 @@ export function secretsPortOf(): Actor<CryptoProtocol, void, null> {
       },
       certificate: () => refuse('not supported', 'a simulated world makes no certificates'),
       issue: () => refuse('not supported', 'a simulated world makes no certificates'),
+      stubRequest: () => refuse('not supported', 'a simulated world makes no keys'),
       examine: () => refuse('not supported', 'a simulated world makes no certificates'),
       key: () => refuse('not supported', 'a simulated world encrypts nothing'),
       seal: () => refuse('not supported', 'a simulated world encrypts nothing'),

@@ -9,8 +9,19 @@ export interface X509Protocol {
   examine(of: ExaminedCertificate): CertificateFacts
   /** The certificate that was requested, in PEM. Refused `invalid`: that is no request, or not signed by its own key. */
   certify(order: CertificateOrder): string
-  /** Whether a request in PEM is not signed by its own key. False, too, if its algorithm is not known here: another signer may know it. */
-  isForged(of: { readonly requestPem: string }): boolean
+  /** Whether a request in PEM is not signed by its own key. False, too, if its algorithm is not known here: another signer may know it. With `needsProof` that is true. */
+  isForged(of: { readonly requestPem: string; readonly needsProof?: boolean }): boolean
+  /** A new key, and a request for it that names nobody. Refused as `issue` is. */
+  stubRequest(key: KeyOrder): StubRequest
+}
+
+export type KeyOrder = Omit<IssueOrder['key'], 'encoding'>
+
+export interface StubRequest {
+  /** PKCS #8. */
+  readonly keyPem: string
+  /** PKCS #10, as DER in base64. */
+  readonly request: string
 }
 
 export interface CertificateOrder {

@@ -5,7 +5,7 @@ import { type CryptoProtocol, cryptoPort, hashesMax } from '../index.js'
 import { newKey, seal, unseal } from './ciphers.js'
 import { isSigned, isSignedBy, publicKeyOf, signatureOf } from './jws.js'
 import { compare, hash, newToken } from './passwords.js'
-import { certify, examine, isForged, issue, selfSigned } from './x509/index.js'
+import { certify, examine, isForged, issue, selfSigned, stubRequestOf, withKey } from './x509/index.js'
 
 interface CryptoEvents {
   made(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
@@ -40,7 +40,9 @@ export const secrets = (): PortFactory => (_owner, post) => {
         make(ctx.defer(), done => issue(order, (error, issued) => done(issued ?? refuse('invalid', error?.message ?? '')))),
       examine: (_ctx, _state, of) => attempt('invalid', () => examine(of)),
       certify: (_ctx, _state, order) => attempt('invalid', () => certify(order)),
-      isForged: (_ctx, _state, { requestPem }) => isForged(requestPem),
+      isForged: (_ctx, _state, { requestPem, needsProof }) => isForged(requestPem, needsProof),
+      stubRequest: (ctx, _state, key) =>
+        make(ctx.defer(), done => withKey(key, stubRequestOf, (error, stub) => done(stub ?? refuse('invalid', error?.message ?? '')))),
       made(ctx, _state, { later, outcome }) {
         making--
         ctx.answer(later, outcome)

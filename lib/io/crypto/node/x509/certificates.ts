@@ -14,7 +14,7 @@ import {
 } from 'node:crypto'
 import { isIP, isIPv4 } from 'node:net'
 import { getOwn } from '../../../../runtime/std/index.js'
-import type { CertificateOrder } from '../../index.js'
+import type { CertificateOrder, StubRequest } from '../../index.js'
 import {
   bits,
   type Der,
@@ -157,14 +157,21 @@ export function certify({ authority, requestPem, usages, fromMs, untilMs }: Cert
   return signed({ issuer: issuer.name, subject, publicKey, extensions, ...period }, createPrivateKey(authority.keyPem))
 }
 
+export function stubRequestOf(key: KeyObject): StubRequest {
+  const { algorithm, digest } = signatureBy(key)
+  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'der' })
+  const content = sequence(der(tags.integer, Buffer.of(0)), sequence(), publicKey, numbered(0, Buffer.of()))
+  return { keyPem: pemOf(key), request: sequence(content, algorithm, bits(sign(digest, content, key))).toString('base64') }
+}
+
 const forgery = 'the request is not signed by its own key'
 
-export function isForged(requestPem: string): boolean {
+export function isForged(requestPem: string, needsProof = false): boolean {
   try {
     requestOf(requestPem)
     return false
   } catch (error) {
-    return (error as Error).message === forgery
+    return needsProof || (error as Error).message === forgery
   }
 }
 

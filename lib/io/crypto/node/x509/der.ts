@@ -1,6 +1,6 @@
 // DER: the bytes that certificates are written in (ITU-T X.690): a tag, a length, a content. As much of it as certificates take.
 
-import { type Der as DerOf, derTags, readDer } from '../../../../runtime/std/index.js'
+import { type Der as DerOf, derTags, formatPem, readDer } from '../../../../runtime/std/index.js'
 
 export type Der = DerOf<Buffer>
 
@@ -63,5 +63,4 @@ export const within = (bytes: Buffer): readonly Der[] => read(read(bytes)[0]?.co
 /** The bytes of a PEM file. */
 export const unwrapped = (pem: string): Buffer => Buffer.from(pem.replace(/-----[^-]+-----|\s/g, ''), 'base64')
 
-export const wrapped = (name: string, bytes: Buffer): string =>
-  `-----BEGIN ${name}-----\n${bytes.toString('base64').replace(/.{64}/g, '$&\n').trimEnd()}\n-----END ${name}-----\n`
+export const wrapped = (type: string, bytes: Buffer): string => formatPem({ type, base64: bytes.toString('base64') })

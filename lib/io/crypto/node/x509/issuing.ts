@@ -10,6 +10,7 @@ import type {
   ExaminedCertificate,
   IssuedCertificate,
   IssueOrder,
+  KeyOrder,
   SubjectPart
 } from '../../index.js'
 import {
@@ -44,16 +45,24 @@ const rsaBits = { min: 2048, max: 8192 }
 
 /** Calls back once. What is wrong with the order is an Error. */
 export function issue(order: IssueOrder, done: (error: Error | null, issued?: IssuedCertificate) => void): void {
+  const unknown = order.usages.find(usage => !isUsage(usage))
+  if (unknown !== undefined) return done(new Error(`unknown key usage ${JSON.stringify(unknown)}`))
+  withKey(order.key, key => certificateOf(order, key), done)
+}
+
+/** Makes a key in libuv's threads, and calls back once with what `use` makes of it. */
+export function withKey<T>(
+  { algorithm, sizeBits, keyPem }: KeyOrder,
+  use: (key: KeyObject) => T,
+  done: (error: Error | null, made?: T) => void
+): void {
   const finish = (key: KeyObject): void => {
     try {
-      done(null, certificateOf(order, key))
+      done(null, use(key))
     } catch (error) {
       done(error as Error)
     }
   }
-  const { algorithm, sizeBits, keyPem } = order.key
-  const unknown = order.usages.find(usage => !isUsage(usage))
-  if (unknown !== undefined) return done(new Error(`unknown key usage ${JSON.stringify(unknown)}`))
   const take = (error: Error | null, _open: KeyObject | undefined, own: KeyObject | undefined): void =>
     own === undefined ? done(error) : finish(own)
   try {
