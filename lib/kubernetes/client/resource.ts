@@ -5,6 +5,7 @@
 import type {
   CertificateSigningRequest,
   ClusterRole,
+  ClusterTrustBundle,
   ConfigMap,
   ControllerRevision,
   CronJob,
@@ -30,6 +31,7 @@ import type {
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
+  PodCertificateRequest,
   PodDisruptionBudget,
   ReplicaSet,
   ReplicationController,
@@ -44,6 +46,7 @@ import type {
   ServiceCIDR,
   StatefulSet,
   StorageClass,
+  StorageVersionMigration,
   VolumeAttachment,
   VolumeAttributesClass
 } from '../kinds/index.js'
@@ -106,6 +109,7 @@ export const resources = {
   bindings: of<ApiObject>(names.bindings),
   certificateSigningRequests: of<CertificateSigningRequest>(names.certificateSigningRequests),
   clusterRoles: of<ClusterRole>(names.clusterRoles),
+  clusterTrustBundles: of<ClusterTrustBundle>(names.clusterTrustBundles),
   configMaps: of<ConfigMap>(names.configMaps),
   controllerRevisions: of<ControllerRevision>(names.controllerRevisions),
   cronJobs: of<CronJob>(names.cronJobs),
@@ -127,6 +131,7 @@ export const resources = {
   nodes: of<Node>(names.nodes),
   persistentVolumeClaims: of<PersistentVolumeClaim>(names.persistentVolumeClaims),
   persistentVolumes: of<PersistentVolume>(names.persistentVolumes),
+  podCertificateRequests: of<PodCertificateRequest>(names.podCertificateRequests),
   podDisruptionBudgets: of<PodDisruptionBudget>(names.podDisruptionBudgets),
   pods: of<Pod>(names.pods),
   replicationControllers: of<ReplicationController>(names.replicationControllers),
@@ -146,5 +151,6 @@ export const resources = {
   serviceCIDRs: of<ServiceCIDR>(names.serviceCIDRs),
   services: of<Service>(names.services),
   statefulSets: of<StatefulSet>(names.statefulSets),
+  storageVersionMigrations: of<StorageVersionMigration>(names.storageVersionMigrations),
   storageClasses: of<StorageClass>(names.storageClasses)
 } as const

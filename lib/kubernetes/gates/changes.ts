@@ -61,5 +61,7 @@ export const changes = {
   StaticNameWarnings: '1.36',
   AuditGroupWildcard: '1.36',
   DistinctProxyAuthority: '1.35',
+  CSRCleanerRemovesUnissued: '1.35',
+  CSRDecisionUnion: '1.37',
   MutatingAdmissionPolicyV1: '1.36'
 } as const satisfies Readonly<Record<string, KubernetesVersion>>

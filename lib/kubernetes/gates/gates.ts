@@ -41,7 +41,8 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
     fields: ['io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionCondition.observedGeneration', 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionStatus.observedGeneration']
   },
   ClearingNominatedNodeNameAfterBinding: { switches: 'off' },
-  ClusterTrustBundleProjection: { fields: ['core.v1.VolumeProjection.clusterTrustBundle'] },
+  ClusterTrustBundle: { switches: 'off' },
+  ClusterTrustBundleProjection: { switches: 'off', fields: ['core.v1.VolumeProjection.clusterTrustBundle'] },
   ComponentFlagz: { switches: 'off' },
   ComponentStatusz: { switches: 'off' },
   ConstrainedImpersonation: { switches: 'off' },
@@ -149,7 +150,7 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   MutatingAdmissionPolicy: { switches: 'always', version: 'admissionregistration.k8s.io/v1beta1' },
   NodeDeclaredFeatures: { fields: ['core.v1.NodeStatus.declaredFeatures'] },
   NominatedNodeNameForExpectation: { switches: 'off' },
-  PodCertificateRequest: { fields: ['core.v1.VolumeProjection.podCertificate'] },
+  PodCertificateRequest: { switches: 'off', fields: ['core.v1.VolumeProjection.podCertificate'] },
   PodLevelResources: { switches: 'always', fields: ['core.v1.PodSpec.resources'] },
   PodLevelResourcesFixDefaulting: { switches: 'off' },
   PodLevelResourcesFixKubeletQOSClass: { switches: 'off' },
@@ -159,6 +160,7 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   ResourceHealthStatusMessage: { switches: 'off', fields: ['core.v1.ResourceHealth.message'] },
   RestartAllContainersOnContainerExits: { switches: 'off' },
   StorageCapacityScoring: { switches: 'off' },
+  StorageVersionMigrator: { switches: 'off' },
   VolumeBindMountOptions: { fields: ['core.v1.VolumeMount.bindMountOptions'] },
   VolumeLimitScaling: { switches: 'off', fields: ['storage.v1.CSIDriverSpec.preventPodSchedulingIfMissing'] }
 }

@@ -89,6 +89,8 @@ export interface Kind<T extends ApiObject = ApiObject> {
   readonly selectableFields: readonly string[]
   /** How others are refused, if not as most kinds refuse them. */
   readonly fieldRefusal?: (name: string) => string
+  /** A selector may not name `metadata.namespace`, although its objects are in namespaces. */
+  readonly refusesNamespaceField?: true
 
   readonly columns: readonly TableColumn[]
   /** One cell a column, as kubectl get prints them. `nowMs`: the cluster's clock, Unix milliseconds. */

@@ -19,6 +19,8 @@ import { horizontalPodAutoscalerV1Kind } from './autoscaling/horizontal-pod-auto
 import { cronJobKind } from './batch/cron-job.js'
 import { jobKind } from './batch/job.js'
 import { certificateSigningRequestKind } from './certificates/certificate-signing-request.js'
+import { clusterTrustBundleKind } from './certificates/cluster-trust-bundle.js'
+import { podCertificateRequestKind } from './certificates/pod-certificate-request.js'
 import { leaseKind } from './coordination/lease.js'
 import { componentStatusKind } from './core/component-status.js'
 import { configMapKind } from './core/config-map.js'
@@ -65,6 +67,7 @@ import { csiStorageCapacityKind } from './storage/csi-storage-capacity.js'
 import { storageClassKind } from './storage/storage-class.js'
 import { volumeAttachmentKind } from './storage/volume-attachment.js'
 import { volumeAttributesClassKind } from './storage/volume-attributes-class.js'
+import { storageVersionMigrationKind } from './storagemigration/storage-version-migration.js'
 
 // A new line goes above the last, so that lines of several branches merge by themselves (.gitattributes). A Kind<Pod> is a Kind: its functions
 // are only ever given its own objects.
@@ -117,6 +120,9 @@ const served: readonly Kind[] = [
   validatingWebhookConfigurationKind,
   apiServiceKind,
   certificateSigningRequestKind,
+  clusterTrustBundleKind,
+  podCertificateRequestKind,
+  storageVersionMigrationKind,
   flowSchemaKind,
   priorityLevelConfigurationKind,
   componentStatusKind,

@@ -88,6 +88,11 @@ ConfigMapVolumeSource: [{ name: a }]
 ConfigMapProjection: [{ name: a }]
 SecretVolumeSource: [{ secretName: a }]
 SecretProjection: [{ name: a }]
+ClusterTrustBundleProjection: [{ name: a }, { name: null, signerName: example.com/a, labelSelector: {} }]
+PodCertificateProjection:
+  - { signerName: example.com/a, keyType: ED25519, credentialBundlePath: bundle }
+  - maxExpirationSeconds: 3600
+  - userAnnotations: { example.com/a: a }
 ServiceAccountTokenProjection: [{}, { expirationSeconds: 600 }]
 DownwardAPIVolumeFile: [{ fieldRef: {} }, { fieldRef: null, resourceFieldRef: {} }]
 EphemeralVolumeSource: [{ volumeClaimTemplate: {} }]
@@ -256,6 +261,16 @@ CertificateSigningRequestSpec:
     request: LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KTUlIWE1INENBUUF3SERFTk1Bc0dBMVVFQ2d3RWRHVmhiVEVMTUFrR0ExVUVBd3dDYldVd1dUQVRCZ2NxaGtqTwpQUUlCQmdncWhrak9QUU1CQndOQ0FBVERhQjFCNnJxZlUyOEFKdjQrMnk5UVRJNER5MkZ0VHNJQ05ZQ2lmY2w1CjRMSHo3VVVGTjFWSllxWE9xOE5IQVdmdGdqckNhWE1MT2RSbllWZ0xwTUtNb0FBd0NnWUlLb1pJemowRUF3SUQKU1FBd1JnSWhBSUx6MTV0bGEvWW83OHVqeFZVR3MyVDQybFQ1b1BabEs5RXZjRmFMb1RhUUFpRUFrWFYyckFKMwpaazEzTHJmYUVWTlMvaVd4a3RIa2I5bkgwcG10Q3VhV2xyZz0KLS0tLS1FTkQgQ0VSVElGSUNBVEUgUkVRVUVTVC0tLS0tCg==
   - expirationSeconds: 600
 CertificateSigningRequestCondition: [{ status: "True" }]
+ClusterTrustBundleSpec:
+  - trustBundle: "-----BEGIN CERTIFICATE-----\nMIHSMIGFoAMCAQICEEqfGv1Y2/rV4L7SczJBVXcwBQYDK2VwMAAwIBcNNzAwMTAx\nMDAwMDAwWhgPMjEwMDAxMDEwMDAwMDBaMAAwKjAFBgMrZXADIQANufREhtW9NpcN\nZlbD3zBsApzGNV6npYzu8uS3ShFlz6MTMBEwDwYDVR0TAQH/BAUwAwEB/zAFBgMr\nZXADQQAe3wTC3kfSPiIHQcTMT2CUIZnfwsiki1S6ZlFf3qfDlG06QVFnyzEAJMfj\nUo83sQIi3It3oXIaVxBrysMAf/8M\n-----END CERTIFICATE-----\n"
+PodCertificateRequestSpec:
+  - signerName: example.com/a
+    stubPKCS10Request: MH8wMwIBADAAMCowBQYDK2VwAyEADbn0RIbVvTaXDWZWw98wbAKcxjVep6WM7vLkt0oRZc+gADAFBgMrZXADQQBay9UTgOmFslwG9nME62Lzma2gidp2p6+lpWrQFs7lcq8X7wZLzH8wYLeI10aI+w+q6FiUmTUp5UcDBKvzLckL
+  - maxExpirationSeconds: 3600
+  - unverifiedUserAnnotations: { example.com/a: a }
+PodCertificateRequestStatus: [{}, { conditions: [{ type: Denied }] }]
+StorageVersionMigration: [{ spec: {} }]
+StorageVersionMigrationStatus: [{}, { resourceVersion: "1" }]
 MutatingWebhook: [&webhook { name: a.example.com, admissionReviewVersions: [v1] }, { reinvocationPolicy: IfNeeded }]
 ValidatingWebhook: [*webhook]
 WebhookClientConfig: [{ service: {} }, { service: null, url: "https://a.invalid" }]

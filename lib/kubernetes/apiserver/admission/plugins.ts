@@ -2,6 +2,8 @@
 // here, above the last, so that lines of several branches merge by themselves (.gitattributes).
 
 import { certificateApproval, certificateSigning } from './certificates/approval.js'
+import { clusterTrustBundleAttest } from './certificates/attest.js'
+import { podCertificateValidation } from './certificates/pod-certificate.js'
 import { certificateRequester } from './certificates/requester.js'
 import { certificateSignature } from './certificates/signature.js'
 import { certificateSubjectRestriction } from './certificates/subject-restriction.js'
@@ -54,8 +56,10 @@ export const plugins: readonly Plugin[] = [
   claimResize,
   runtimeClass,
   certificateSignature,
+  podCertificateValidation,
   certificateApproval,
   certificateSigning,
+  clusterTrustBundleAttest,
   certificateSubjectRestriction,
   defaultIngressClass,
   podTopologyLabels,

@@ -30,7 +30,8 @@ const priorities: Readonly<Record<string, number>> = {
   'node.k8s.io': 16_300,
   'discovery.k8s.io': 16_200,
   'resource.k8s.io': 16_200,
-  'flowcontrol.apiserver.k8s.io': 16_100
+  'flowcontrol.apiserver.k8s.io': 16_100,
+  'storagemigration.k8s.io': 15_800
 }
 const customPriority = 1_000
 const customVersionPriority = 100

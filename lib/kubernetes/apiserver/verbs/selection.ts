@@ -34,7 +34,8 @@ export function selectionOf({ resource, target, query, accepted }: Call): Select
   const labels = parseLabelSelector(labelText)
   if (!labels.ok) throw errors.badRequest(labelWording(labels.fault, resource.kind.gates))
   const fieldText = query.get('fieldSelector') ?? ''
-  const { selectableFields, schema, namespaced, fieldRefusal } = resource.kind
+  const { selectableFields, schema, fieldRefusal } = resource.kind
+  const namespaced = resource.kind.namespaced && !resource.kind.refusesNamespaceField
   const hasOwn = selectableFields.length > 0 || schema !== undefined // Custom kinds may have some, and refuse others as if they had.
   const fields = parseFieldSelector(fieldText, hasOwn ? { names: selectableFields, namespaced, refusal: fieldRefusal } : undefined)
   if (!fields.ok) throw errors.badRequest(fields.fault)

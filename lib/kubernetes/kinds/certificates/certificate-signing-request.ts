@@ -1,15 +1,13 @@
 // CertificateSigningRequest: somebody wants a certificate; somebody else approves, and a signer makes it.
 
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
   age,
   ageColumn,
-  byteLength,
   type Condition,
   column,
-  dns1123LabelFaults,
-  dns1123SubdomainFaults,
   type FieldError,
   humanDuration,
   nameColumn,
@@ -20,6 +18,7 @@ import { defineKind, keepAllButStatus, statusSubresource } from '../definition.j
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { parseRequest, pemBlocks } from './request.js'
+import { checkSigner } from './signer.js'
 
 export interface CertificateSigningRequest extends ApiObject {
   spec: CertificateSigningRequestSpec
@@ -55,7 +54,8 @@ export const certificateSigningRequestKind: Kind<CertificateSigningRequest> = de
           const { conditions: _old, ...status } = (old as CertificateSigningRequest).status ?? {}
           ;(object as CertificateSigningRequest).status = { ...status, ...(conditions === undefined ? {} : { conditions }) }
         },
-        validate: (object, old) => validateChange(object as CertificateSigningRequest, old as CertificateSigningRequest, 'approval')
+        validate: (object, old, gates) =>
+          validateChange(object as CertificateSigningRequest, old as CertificateSigningRequest, 'approval', gates)
       }
     },
     statusSubresource('CertificateSigningRequest')
@@ -75,7 +75,7 @@ export const certificateSigningRequestKind: Kind<CertificateSigningRequest> = de
     for (const type of decisions) keepDecision(request, old, type)
   },
   validate: validateRequest,
-  validateStatusUpdate: (request, old) => validateChange(request, old, 'certificate'),
+  validateStatusUpdate: (request, old, gates) => validateChange(request, old, 'certificate', gates),
   selectableFields: ['spec.signerName'],
   fields: ({ spec }) => ({ 'spec.signerName': spec?.signerName ?? '' }),
   columns: [
@@ -143,37 +143,14 @@ function validateRequest({ spec }: CertificateSigningRequest): readonly FieldErr
   return faults.errors
 }
 
-const domainBytesMax = 253
-const signerBytesMax = 571
-
-/** `example.com/name` */
-function checkSigner(faults: Faults, name: string, signer: string): void {
-  if (signer === '') return faults.required(name)
-  const [domain = '', path, ...more] = signer.split('/')
-  if (path === undefined || more.length > 0) {
-    return faults.invalid(name, signer, "must be a fully qualified domain and path of the form 'example.com/signer-name'")
-  }
-  if (byteLength(domain) > domainBytesMax) faults.tooLong(name, domainBytesMax)
-  const labels = domain.split('.')
-  const wrong = labels.find(label => dns1123LabelFaults(label).length > 0)
-  if (wrong !== undefined) {
-    for (const fault of dns1123LabelFaults(wrong)) faults.invalid(name, domain, `validating label ${JSON.stringify(wrong)}: ${fault}`)
-  }
-  if (labels.length < 2) faults.invalid(name, domain, 'should be a domain with at least two segments separated by dots')
-  const part = path.split('.').find(label => dns1123SubdomainFaults(label).length > 0)
-  if (part !== undefined) {
-    for (const fault of dns1123SubdomainFaults(part)) faults.invalid(name, path, `validating label ${JSON.stringify(part)}: ${fault}`)
-  }
-  if (byteLength(signer) > signerBytesMax) faults.tooLong(name, signerBytesMax)
-}
-
 /** `may`: what this way may be changed. */
 function validateChange(
   request: CertificateSigningRequest,
   old: CertificateSigningRequest,
-  may: 'approval' | 'certificate'
+  may: 'approval' | 'certificate',
+  gates: Gates | undefined
 ): readonly FieldError[] {
-  const faults = new Faults('status')
+  const faults = new Faults('status', gates)
   checkConditions(faults, request.status?.conditions)
   for (const type of final) {
     const [before, now] = [ofType(old, type), ofType(request, type)]
@@ -184,13 +161,23 @@ function validateChange(
     else if (now.length > before.length) refuse('add')
     else if (!semanticEqual(before, now)) refuse('modify')
   }
-  const [certificate = '', before = ''] = [request.status?.certificate, old.status?.certificate]
-  if (certificate === before) return faults.errors
-  if (may !== 'certificate') faults.forbidden('certificate', 'updates may not set certificate content')
+  checkCertificate(faults, may === 'certificate', request.status?.certificate, old.status?.certificate)
+  if (isUnion(faults) && decisions.every(type => ofType(request, type).length > 0)) {
+    const members = decisions.map(type => `conditions[{"type": "${type}"}]`)
+    faults.invalid('conditions', `{${members.join(', ')}}`, `must specify at most one of: \`${members.join('`, `')}\``)
+  }
+  return faults.errors
+}
+
+/** Whether upstream's declarative validation is what refuses both decisions at once. */
+const isUnion = ({ gates }: Faults): boolean => gates.has('CSRDecisionUnion') && gates.has('DeclarativeValidationBeta')
+
+function checkCertificate(faults: Faults, maySet: boolean, certificate = '', before = ''): void {
+  if (certificate === before) return
+  if (!maySet) faults.forbidden('certificate', 'updates may not set certificate content')
   else if (before !== '') faults.forbidden('certificate', 'updates may not modify existing certificate content')
   const fault = certificateFault(certificate)
   if (fault !== undefined) faults.invalid('certificate', '<certificate data>', fault)
-  return faults.errors
 }
 
 function checkConditions(faults: Faults, conditions: readonly Condition[] = []): void {
@@ -200,7 +187,7 @@ function checkConditions(faults: Faults, conditions: readonly Condition[] = []):
     const allowed = final.includes(type) ? ['True'] : conditionStates
     if (status === '') faults.required('status')
     else if (!allowed.includes(status)) faults.notSupported('status', status, allowed)
-    if (decisions.some(other => other !== type && decisions.includes(type) && seen.has(other))) {
+    if (!isUnion(faults) && decisions.some(other => other !== type && decisions.includes(type) && seen.has(other))) {
       faults.invalid('type', type, 'Approved and Denied conditions are mutually exclusive')
     }
     if (seen.has(type)) faults.duplicate('type', type)

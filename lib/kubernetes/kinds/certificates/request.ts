@@ -65,7 +65,11 @@ export function pemBlocks(text: string): PemBlock[] {
 
 const binaryOf = (text: string): string | undefined => binaryOfBase64(text.replace(/\s/g, ''))
 
-const within = (part: Der | undefined, tag: number): Der[] | undefined => (part?.tag === tag ? readDer(part.content) : undefined)
+export const within = (part: Der | undefined, tag: number): Der[] | undefined => (part?.tag === tag ? readDer(part.content) : undefined)
+
+/** The SubjectPublicKeyInfo of a request in DER; undefined if it is no request. */
+export const requestedKey = (bytes: Uint8Array): Der | undefined =>
+  subjectOf(bytes) && within(within(readDer(bytes)?.[0], sequence)?.[0], sequence)?.[2]
 
 /** The attributes of the subject, in their order: type and value. */
 function subjectOf(bytes: Uint8Array): (readonly [type: string, value: string])[] | undefined {

@@ -307,7 +307,12 @@ export interface ProjectedSource {
   downwardAPI?: { items?: DownwardFile[] }
   serviceAccountToken?: { audience?: string; expirationSeconds?: number; path: string }
   clusterTrustBundle?: { labelSelector?: LabelSelector; name?: string; optional?: boolean; path: string; signerName?: string }
-  podCertificate?: Json
+  podCertificate?: {
+    signerName?: string
+    keyType?: string
+    maxExpirationSeconds?: number
+    userAnnotations?: Record<string, string>
+  } & Partial<Record<'credentialBundlePath' | 'keyPath' | 'certificateChainPath', string>>
 }
 
 /** core/v1 Binding: what the scheduler posts to pods/binding. */

@@ -27,11 +27,17 @@ export const certificateSigning: Plugin = {
 }
 
 /** For the signer itself, or for all of its domain. */
+export function* isAllowedForSigner(context: PluginContext, { user }: Admission['call'], verb: string, signerName: string): Flow<boolean> {
+  const attributes = { verb, group, resource: 'signers', subresource: '', namespace: '' }
+  for (const name of [signerName, `${signerName.split('/')[0]}/*`]) {
+    if ((yield* decide(context.authorization, user, { ...attributes, name })).decision === 'allow') return true
+  }
+  return false
+}
+
 function* requireSigner(context: PluginContext, { call, old }: Admission, verb: 'approve' | 'sign'): Flow<void> {
   const { signerName } = (old as CertificateSigningRequest).spec
-  const names = [signerName, `${signerName.split('/')[0]}/*`]
-  const attributes = { verb, group, resource: 'signers', subresource: '', namespace: '' }
-  for (const name of names) if ((yield* decide(context.authorization, call.user, { ...attributes, name })).decision === 'allow') return
+  if (yield* isAllowedForSigner(context, call, verb, signerName)) return
   const why = `user not permitted to ${verb} requests with signerName ${JSON.stringify(signerName)}`
   throw errors.forbidden(call.resource.groupResource, call.target.name, why)
 }

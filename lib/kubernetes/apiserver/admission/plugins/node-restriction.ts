@@ -9,6 +9,7 @@ import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
 import { coreObject } from '../../remote/service-place.js'
 import type { CacheReader } from '../../storage/storage.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import { restrictCertificateRequest } from '../certificates/node-request.js'
 import type { Admission, Plugin } from '../plugin.js'
 import { refusal } from '../refusal.js'
 
@@ -19,6 +20,11 @@ export const nodeRestriction: Plugin = {
   handles: [
     { operations: ['CREATE', 'DELETE'], group: '', resources: ['pods'] },
     { operations: ['UPDATE'], group: '', resources: ['pods/status'] },
+    {
+      operations: ['CREATE', 'UPDATE', 'DELETE'],
+      group: 'certificates.k8s.io',
+      resources: ['podcertificaterequests', 'podcertificaterequests/status']
+    },
     { operations: ['CREATE'], group: '', resources: ['pods/eviction', 'serviceaccounts/token'] },
     { operations: ['CREATE', 'UPDATE', 'DELETE'], group: '', resources: ['nodes'] },
     { operations: ['UPDATE'], group: '', resources: ['nodes/status'] },
@@ -28,6 +34,7 @@ export const nodeRestriction: Plugin = {
     const node = nodeOfUser(admission.call.user)
     if (node === undefined) return
     const { resource, subresource } = admission.call.target
+    if (resource === 'podcertificaterequests') return restrictCertificateRequest(reader, admission, node)
     if (subresource === 'eviction' || subresource === 'token') return judgeByPod(reader, admission, node)
     const why = resource === 'pods' ? faultOfPod(admission, node) : faultOfOwn(admission, node)
     if (why !== undefined) throw refusal(admission, why)

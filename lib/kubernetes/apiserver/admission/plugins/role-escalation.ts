@@ -47,7 +47,8 @@ function rightToGive(admission: Admission, object: ApiObject): Attributes {
   return { verb: 'bind', group: apiGroup, resource: `${kind.toLowerCase()}s`, subresource: '', namespace, name: role }
 }
 
-function withoutOwners({ metadata, ...rest }: ApiObject): object {
+/** Without what the garbage collector may change. */
+export function withoutOwners({ metadata, ...rest }: ApiObject): object {
   const { ownerReferences: _owners, finalizers: _finalizers, managedFields: _managers, resourceVersion: _version, ...meta } = metadata
   return { ...rest, metadata: meta }
 }

@@ -11,6 +11,7 @@ import type { PodRelations, Related } from './pod-relations.js'
 
 const prefix = 'system:node:'
 const leases = 'kube-node-lease'
+const requests = 'podcertificaterequests'
 const reading = ['get', 'list', 'watch']
 const rules = clusterRoleRows['system:node'] ?? []
 
@@ -21,15 +22,18 @@ export function nodeOfUser({ name, groups }: User): string | undefined {
 
 export const nodeAuthorizer: Authorizer = {
   name: 'Node',
-  decide(user, attributes, { relations }) {
+  decide(user, attributes, { relations, roles: { gates } }) {
     const node = nodeOfUser(user)
     if (node === undefined || attributes.path !== undefined) return noOpinion
     if (node === '') return { ...noOpinion, reason: `unknown node for user ${JSON.stringify(user.name)}` }
     const { group, resource, subresource, verb } = attributes
+    if (group === 'certificates.k8s.io' && resource === requests && gates?.has('PodCertificateRequest'))
+      return judgeRequest(node, attributes, relations)
     const isShown = group === '' && (resource === 'secrets' || resource === 'configmaps')
     if (isShown && !reading.includes(verb)) return { ...noOpinion, reason: 'can only read resources of this type' }
     const named = subresource === '' ? resource : `${resource}/${subresource}`
-    if (!rules.some(rule => rule.resources?.includes(named) === true && allowsObject(rule, attributes))) return noOpinion
+    const found = rules.find(rule => rule.resources?.includes(named) === true && allowsObject(rule, attributes))
+    if (found === undefined || (found.gate !== undefined && !gates?.has(found.gate))) return noOpinion
     return judge(node, attributes, relations)
   },
   rules: user =>
@@ -67,6 +71,15 @@ function judge(node: string, attributes: Attributes, relations: PodRelations): V
   if (namespace !== leases) return refused(`can only access leases in the "${leases}" system namespace`)
   // Whose it is at its creation is the NodeRestriction plugin's to say.
   return verb === 'create' || name === node ? allowed : refused('can only access node lease with the same name as the requesting node')
+}
+
+function judgeRequest(node: string, attributes: Attributes, relations: PodRelations): Verdict {
+  const { subresource, verb, namespace, name } = attributes
+  const only = (isAllowed: boolean, reason: string): Verdict => (isAllowed ? allowed : { ...noOpinion, reason })
+  if (subresource !== '') return only(false, 'nodes may not access the status subresource of PodCertificateRequests')
+  if (verb === 'get') return only(relations.requests(node, namespace, name), `${unrelated}'${node}' and this object`)
+  if (reading.includes(verb)) return only(selectsNode(attributes, node), `can only list/watch ${requests} with nodeName field selector`)
+  return only(verb === 'create', `nodes may not ${verb} ${requests}`)
 }
 
 const selectsNode = ({ verb, selector = '' }: Attributes, node: string): boolean =>

@@ -3,7 +3,7 @@
 //
 // It follows the watch cache when it is asked, which is for kubelets alone.
 
-import { type PersistentVolume, type Pod, persistentVolumeKind, podKind } from '../../../kinds/index.js'
+import { type PersistentVolume, type Pod, persistentVolumeKind, podCertificateRequestKind, podKind } from '../../../kinds/index.js'
 import { prefixOf } from '../../resources/catalogue.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import type { Cacher, WatchCache } from '../../storage/watch-cache/watch-cache.js'
@@ -51,6 +51,12 @@ export class PodRelations {
   hosts(node: string, namespace: string, name: string): boolean {
     this.#catchUp()
     return this.#placed.get(`${prefixOf(podKind)}${namespace}/${name}`) === node
+  }
+
+  /** Whether that PodCertificateRequest is of a pod on that node. */
+  requests(node: string, namespace: string, name: string): boolean {
+    const cacher = this.#cache.cacherOf(podCertificateRequestKind) as Cacher | undefined
+    return cacher?.get(`${cacher.prefix}${namespace}/${name}`)?.field('spec.nodeName') === node
   }
 
   #catchUp(): void {

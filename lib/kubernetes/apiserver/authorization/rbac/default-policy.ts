@@ -7,7 +7,7 @@ import { type Binding, type ClusterRole, type PolicyRule, type Role, rbacGroup, 
 import type { ApiObject } from '../../../object/index.js'
 import { controllerRows } from './controller-roles.js'
 import { aggregatedRows, clusterRoleRows, roleRows } from './default-roles.js'
-import { events, type RoleRows, rule, rulesWith } from './role-rows.js'
+import { events, type RoleRows, rule, rulesWith, when } from './role-rows.js'
 
 export interface Policy {
   readonly clusterRoles: readonly ClusterRole[]
@@ -74,6 +74,10 @@ const ownRows: RoleRows = {
   ],
   // Upstream's controllers share the watches of the controller manager, which may list everything.
   'node-controller': [rule('list watch', 'coordination.k8s.io', 'leases')],
+  'storage-version-migrator-controller': when(
+    'StorageVersionMigrator',
+    rule('watch', 'storagemigration.k8s.io', 'storageversionmigrations')
+  ),
   'disruption-controller': [rule('list watch', 'core', 'pods')],
   // The same, and it publishes the cluster's CA.
   'service-account-controller': [

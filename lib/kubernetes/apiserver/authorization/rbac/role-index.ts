@@ -71,10 +71,10 @@ export class RoleIndex {
   readonly #known = new Map<Kind, number>()
   readonly #changed = new Set<Kind>(followed)
 
-  readonly #gates: Gates | undefined
+  readonly gates: Gates | undefined
 
   constructor(cache: WatchCache, gates?: Gates) {
-    this.#gates = gates
+    this.gates = gates
     this.#cache = cache
     for (const kind of followed) cache.follow(kind, () => this.#changed.add(kind))
   }
@@ -119,7 +119,7 @@ export class RoleIndex {
   }
 
   #addDefaults(): void {
-    const { clusterRoles, roles, clusterRoleBindings, roleBindings } = defaultPolicy(this.#gates)
+    const { clusterRoles, roles, clusterRoleBindings, roleBindings } = defaultPolicy(this.gates)
     for (const object of [...clusterRoles, ...roles]) this.#set(clusterRoleKind, nameOf(object), object)
     for (const object of [...clusterRoleBindings, ...roleBindings]) this.#set(clusterRoleBindingKind, nameOf(object), object)
   }

@@ -47,11 +47,24 @@ function withoutSlashes(path: string): string {
   return path.slice(0, end)
 }
 
-const projectedFiles = ({ configMap, secret, downwardAPI, serviceAccountToken }: ProjectedSource): File[] => [
+const fileAt = (path: string | undefined, source: string): File[] => (path ? filesOf([{ path }], source) : [])
+
+const projectedFiles = ({
+  configMap,
+  secret,
+  downwardAPI,
+  serviceAccountToken,
+  clusterTrustBundle: bundle,
+  podCertificate
+}: ProjectedSource): File[] => [
   ...filesOf(configMap?.items, configMap && `ConfigMap ${quote(configMap.name ?? '')}`),
   ...filesOf(secret?.items, secret && `Secret ${quote(secret.name ?? '')}`),
   ...filesOf(downwardAPI?.items, 'DownwardAPI'),
-  ...filesOf(serviceAccountToken === undefined ? [] : [serviceAccountToken], 'ServiceAccountToken')
+  ...filesOf(serviceAccountToken === undefined ? [] : [serviceAccountToken], 'ServiceAccountToken'),
+  ...(bundle === undefined ? [] : fileAt(bundle.path, `ClusterTrustBundle ${quote(bundle.name ?? bundle.signerName ?? '')}`)),
+  ...fileAt(podCertificate?.certificateChainPath, 'PodCertificate chain'),
+  ...fileAt(podCertificate?.keyPath, 'PodCertificate key'),
+  ...fileAt(podCertificate?.credentialBundlePath, 'PodCertificate credential bundle')
 ]
 
 const filesMax = 256 // That are compared with each other.

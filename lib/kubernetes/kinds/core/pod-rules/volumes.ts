@@ -4,6 +4,7 @@ import { dns1123LabelFaults, dns1123SubdomainFaults, type Json, type ObjectMeta,
 import type { Faults } from '../../faults.js'
 import { checkTemplateMetadata } from '../../validation.js'
 import type { DownwardFile, KeyToPath, ProjectedSource, Volume } from '../pod-spec.js'
+import { certificatePaths, checkPodCertificate, checkTrustBundle } from './certificate-sources.js'
 import { checkClaimSpec } from './claims.js'
 import { checkPullPolicy } from './containers.js'
 import type { KnownVolumes } from './mounts.js'
@@ -159,7 +160,7 @@ function checkProjected(faults: Faults, source: Source): void {
     paths.add(path)
   }
   ;((source.sources as ProjectedSource[] | undefined) ?? []).forEach((projected, index) => {
-    const { secret, configMap, downwardAPI, serviceAccountToken, clusterTrustBundle } = projected
+    const { secret, configMap, downwardAPI, serviceAccountToken, clusterTrustBundle, podCertificate } = projected
     faults.enter(`sources[${index}]`)
     for (const [name, part] of [['secret', secret] as const, ['configMap', configMap] as const]) {
       faults.within(name, part as Source | undefined, (_faults, given) => checkFiles(faults, given, 'name'))
@@ -169,12 +170,14 @@ function checkProjected(faults: Faults, source: Source): void {
     })
     checkTokenTime(faults, serviceAccountToken?.expirationSeconds)
     faults.within('clusterTrustBundle', clusterTrustBundle, checkTrustBundle)
+    faults.within('podCertificate', podCertificate, checkPodCertificate)
     const count = Object.values(projected).filter(part => part !== undefined).length
     if (count > 1) faults.forbidden('', 'may not specify more than 1 volume type per source')
     faults.leave()
     for (const part of [secret, configMap]) for (const { path } of part?.items ?? []) take(path ?? '', part?.name ?? '')
     for (const { path } of downwardAPI?.items ?? []) take(path ?? '', path)
     if (clusterTrustBundle !== undefined) take(clusterTrustBundle.path ?? '', clusterTrustBundle.path)
+    if (podCertificate !== undefined) for (const [, path] of certificatePaths(podCertificate)) take(path, path)
     if (serviceAccountToken === undefined) return
     faults.needs('path', serviceAccountToken.path)
     checkLocalFile(faults, 'path', serviceAccountToken.path ?? '')
@@ -189,22 +192,6 @@ function checkTokenTime(faults: Faults, seconds: number | undefined): void {
   const name = 'serviceAccountToken.expirationSeconds'
   if (seconds < tokenSecondsMin) faults.invalid(name, seconds, 'may not specify a duration less than 10 minutes')
   if (seconds > tokenSecondsMax) faults.invalid(name, seconds, 'may not specify a duration larger than 2^32 seconds')
-}
-
-function checkTrustBundle(faults: Faults, bundle: NonNullable<ProjectedSource['clusterTrustBundle']>): void {
-  const { name, signerName, labelSelector, path = '' } = bundle
-  if (name !== undefined && signerName !== undefined) faults.invalid('', bundle, 'only one of name and signerName may be used')
-  else if (name !== undefined) {
-    if (name === '') faults.required('name', 'must be a valid object name')
-    const last = name.slice(name.lastIndexOf(':') + 1)
-    for (const fault of dns1123SubdomainFaults(last)) faults.invalid('name', name, `not a valid clustertrustbundlename: ${fault}`)
-    if (labelSelector !== undefined) faults.invalid('labelSelector', labelSelector, 'labelSelector must be unset if name is specified')
-  } else if (signerName !== undefined) {
-    if (signerName === '') faults.required('signerName', 'must be a valid signer name')
-    faults.labelSelector('labelSelector', labelSelector)
-  } else faults.required('', 'either name or signerName must be specified')
-  faults.needs('path', path)
-  checkLocalFile(faults, 'path', path)
 }
 
 interface ClaimTemplate {

@@ -1,0 +1,45 @@
+// PodCertificateValidation: a PodCertificateRequest is signed by its own key, and answered with a fitting certificate by somebody who may
+// `sign` for its signer. Upstream checks that as it validates; here it takes a port, the clock and the authorizers.
+
+import { cryptoPort } from '../../../../io/crypto/index.js'
+import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import { formatPem } from '../../../../runtime/std/index.js'
+import { type PodCertificateRequest, validateIssued } from '../../../kinds/index.js'
+import { errors, type FieldError, field } from '../../../object/index.js'
+import type { Admission, Plugin, PluginContext } from '../plugin.js'
+import { isAllowedForSigner } from './approval.js'
+
+const group = 'certificates.k8s.io'
+const timeoutMs = 10_000
+
+export const podCertificateValidation: Plugin = {
+  name: 'PodCertificateValidation',
+  gate: 'PodCertificateRequest',
+  handles: [
+    { operations: ['CREATE'], group, resources: ['podcertificaterequests'] },
+    { operations: ['UPDATE'], group, resources: ['podcertificaterequests/status'] }
+  ],
+  *validate(context, admission) {
+    const request = admission.object as PodCertificateRequest
+    const faults = yield* admission.old === undefined ? signatureFaults(context, request) : answerFaults(context, admission, request)
+    if (faults.length > 0) throw errors.invalid(admission.call.resource.groupKind, request.metadata.name ?? '', faults)
+  }
+}
+
+function* signatureFaults({ ctx }: PluginContext, { spec }: PodCertificateRequest): Flow<readonly FieldError[]> {
+  const requestPem = formatPem({ type: 'CERTIFICATE REQUEST', base64: spec.stubPKCS10Request ?? '' })
+  const forged = yield* ask(ctx.port(cryptoPort), timeoutMs, 'isForged', { requestPem, needsProof: true })
+  if (!forged.ok) throw errors.internalError(`the signature of the request cannot be checked: ${forged.error.detail}`)
+  return forged.value ? [{ reason: 'FieldValueInvalid', field: 'spec.stubPKCS10Request', message: 'Invalid value: invalid signature' }] : []
+}
+
+/** The kind lets a status change only by getting its one condition. */
+function* answerFaults(context: PluginContext, { call, old }: Admission, request: PodCertificateRequest): Flow<readonly FieldError[]> {
+  const [answer, before] = [request, old as PodCertificateRequest].map(({ status }) => status?.conditions?.[0]?.type)
+  if (answer === before) return []
+  const { signerName = '' } = request.spec
+  const faults = answer === 'Issued' ? validateIssued(request, context.ctx.clusterMs) : []
+  if (faults.length > 0 || (yield* isAllowedForSigner(context, call, 'sign', signerName))) return faults
+  const why = `User ${field.quote(call.user.name)} is not permitted to "sign" for signer ${field.quote(signerName)}`
+  return [field.forbidden('spec.signerName', why)]
+}

@@ -1,0 +1,46 @@
+// Certificate: what validation reads of an X.509 certificate (RFC 5280). Its signature is not checked.
+
+import { binaryText, type Der, decodeBase64, derTags, hexOf, type Pem, readDer } from '../../../runtime/std/index.js'
+import { parseTime } from '../../object/index.js'
+import { within } from './request.js'
+
+export interface Certificate {
+  readonly notBeforeMs: number
+  readonly notAfterMs: number
+  /** Its SubjectPublicKeyInfo. */
+  readonly key: Uint8Array
+  readonly isAuthority: boolean
+  readonly dnsNames: readonly string[]
+  readonly emailAddresses: readonly string[]
+}
+
+const constraintsId = '551d13' // 2.5.29.19
+const alternativeNamesId = '551d11' // 2.5.29.17
+const tags = { version: 0xa0, extensions: 0xa3, email: 0x81, dns: 0x82, shortTime: 23 }
+const { sequence } = derTags
+
+/** Returns undefined if the block holds no certificate. */
+export function parseCertificate({ base64 }: Pem): Certificate | undefined {
+  const [whole, ...more] = readDer(decodeBase64(base64)) ?? []
+  const [content, , signature] = within(whole, sequence) ?? []
+  const [serial, , , period, , key, ...optional] = within(content, sequence)?.filter(({ tag }) => tag !== tags.version) ?? []
+  const [notBeforeMs, notAfterMs] = within(period, sequence)?.map(timeOf) ?? []
+  const isWhole = more.length === 0 && signature?.tag === derTags.bits && serial?.tag === derTags.integer && key?.tag === sequence
+  if (!isWhole || notBeforeMs === undefined || notAfterMs === undefined) return undefined
+  const extensions = within(within(optional.at(-1), tags.extensions)?.[0], sequence)?.map(one => within(one, sequence) ?? [])
+  const partsOf = (id: string): Der[] => {
+    const value = extensions?.find(([type]) => type !== undefined && hexOf(type.content) === id)?.at(-1)
+    return within(within(value, derTags.octets)?.[0], sequence) ?? []
+  }
+  const namesOf = (tag: number): string[] => partsOf(alternativeNamesId).flatMap(name => (name.tag === tag ? binaryText(name.content) : []))
+  const [flag] = partsOf(constraintsId)
+  const isAuthority = flag?.tag === derTags.boolean && flag.content[0] === 0xff
+  return { notBeforeMs, notAfterMs, key: key.bytes, isAuthority, dnsNames: namesOf(tags.dns), emailAddresses: namesOf(tags.email) }
+}
+
+/** A year of two digits lies between 1950 and 2049. */
+function timeOf({ tag, content }: Der): number | undefined {
+  const text = binaryText(content)
+  const century = tag !== tags.shortTime ? '' : text < '50' ? '20' : '19'
+  return parseTime((century + text).replace(/^(\d{4})(..)(..)(..)(..)/, '$1-$2-$3T$4:$5:'))
+}

@@ -1,0 +1,73 @@
+// The rules that read keys and certificates. The others are in rules/certificates.txt.
+
+import { generateKeyPairSync, type KeyObject } from 'node:crypto'
+import t from 'tap'
+import { stubRequestOf } from '../../../lib/io/crypto/node/x509/index.js'
+import { clusterTrustBundleKind } from '../../../lib/kubernetes/kinds/certificates/cluster-trust-bundle.js'
+import { podCertificateRequestKind, validateIssued } from '../../../lib/kubernetes/kinds/index.js'
+import { type FieldError, formatTime } from '../../../lib/kubernetes/object/index.js'
+import { formatPem } from '../../../lib/runtime/std/index.js'
+import { Signer } from './fixture-signer.js'
+
+const signer = new Signer()
+const stubOf = ({ privateKey }: { privateKey: KeyObject }): string => stubRequestOf(privateKey).request
+const onCurve = (namedCurve: string): string => stubOf(generateKeyPairSync('ec', { namedCurve }))
+const stub = onCurve('P-256')
+const head = { apiVersion: '', kind: '', metadata: {} }
+const textOf = (faults: readonly FieldError[] = []): string => faults.map(({ message }) => message).join('\n')
+const junk = (type: string): string => formatPem({ type, base64: 'AAAA' })
+const valid = /^$/
+
+t.test('the anchors of a bundle', async t => {
+  const { pem } = signer.root
+  const table: [string, RegExp][] = [
+    [`a note\n${pem.replaceAll('\n', '\r\n')}${new Signer().root.pem}`, valid],
+    [pem.replace('END', 'FIN'), /at least one trust anchor/],
+    [pem + pem, /duplicate trust anchor \(indices \[0 1\]\)/],
+    [pem + junk('PRIVATE KEY'), /entry 1 has bad block type: PRIVATE KEY/],
+    [pem.replace('\n', '\nProc-Type: 4\n\n'), /entry 0 has PEM block headers/],
+    [junk('CERTIFICATE'), /entry 0 does not parse/],
+    [signer.issue(stub, 0).certificateChain, /entry 0 does not have the CA bit set$/],
+    [pem.padEnd(2 ** 20 + 1), /Too long/]
+  ]
+  for (const [trustBundle, wanted] of table)
+    t.match(textOf(clusterTrustBundleKind.validateNew?.({ ...head, spec: { trustBundle } })), wanted)
+})
+
+t.test('the key of a request', async t => {
+  const table: [string, RegExp][] = [
+    [onCurve('P-384'), valid],
+    [onCurve('P-521'), valid],
+    [onCurve('P-224'), /"curve P-224"/],
+    [onCurve('secp256k1'), /must be a valid PKCS#10/],
+    [stubOf(generateKeyPairSync('rsa', { modulusLength: 1024 })), /"1024-bit modulus"/],
+    [stubOf(generateKeyPairSync('ed448')), /unknown public key type/]
+  ]
+  for (const [stubPKCS10Request, wanted] of table) {
+    const faults = podCertificateRequestKind.validateNew?.({ ...head, spec: { stubPKCS10Request } })
+    t.match(textOf(faults?.filter(({ field }) => field === 'spec.stubPKCS10Request')), wanted)
+  }
+})
+
+t.test('an issued certificate', async t => {
+  const good = signer.issue(stub, 0)
+  const table: [object, RegExp][] = [
+    [{}, valid],
+    [{ certificateChain: '' }, /at least one certificate/],
+    [{ certificateChain: junk('KEY') }, /entirely of CERTIFICATE/],
+    [{ certificateChain: junk('CERTIFICATE') }, /leaf certificate does not parse/],
+    [{ certificateChain: good.certificateChain + junk('CERTIFICATE') }, /intermediate certificate does not parse/],
+    [signer.issue(onCurve('P-256'), 0), /not issued to the requested public key/],
+    [signer.issue(stub, 0, { dns: 'a..', email: 'a' }), /contain '\.\.'\n.*end with '\.'\n.*invalid EmailAddress/],
+    [{ notAfter: undefined }, /^Required value/],
+    [{ notBefore: formatTime(1000) }, /the NotBefore time encoded/],
+    [{ notAfter: formatTime(1000) }, /the NotAfter time encoded/],
+    [signer.issue(stub, 300_000), /within 5 minutes/],
+    [signer.issue(stub, 0, { seconds: 3599 }), /3599000000000: .* >= 1 hour/],
+    [signer.issue(stub, 0, { seconds: 3601 }), /maxExpirationSeconds \(3600\)/],
+    [{ beginRefreshAt: formatTime(599_000) }, /10 minutes after/],
+    [{ beginRefreshAt: formatTime(3_001_000) }, /10 minutes before/]
+  ]
+  const spec = { stubPKCS10Request: stub, maxExpirationSeconds: 3600 }
+  for (const [change, wanted] of table) t.match(textOf(validateIssued({ ...head, spec, status: { ...good, ...change } }, 0)), wanted)
+})
