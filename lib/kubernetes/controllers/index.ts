@@ -5,8 +5,9 @@ import { autoscalerController } from './autoscaler/autoscaler.js'
 import { bootstrapSigner } from './bootstrap/bootstrap-signer.js'
 import { tokenCleaner } from './bootstrap/token-cleaner.js'
 import { certificateApproval } from './certificates/approving.js'
-import { certificateCleaner } from './certificates/cleaner.js'
+import { certificateCleaner, podCertificateCleaner } from './certificates/cleaner.js'
 import { certificateSigningController } from './certificates/signing.js'
+import { trustBundlePublisher } from './certificates/trust-bundle-publisher.js'
 import { cloudNodeController } from './cloud/cloud-node.js'
 import type { ControllerDefinition } from './controller.js'
 import { cronJobController } from './cron-job/cron-job.js'
@@ -41,6 +42,7 @@ import { ephemeralVolumeController } from './storage/ephemeral-volume.js'
 import { volumeExpander } from './storage/expander.js'
 import { storageProtectionController } from './storage/protection.js'
 import { volumeProvisioner } from './storage/provisioner.js'
+import { storageVersionMigrator } from './storage-migration/migrator.js'
 
 export const controllers: readonly ControllerDefinition[] = [
   deploymentController,
@@ -72,6 +74,9 @@ export const controllers: readonly ControllerDefinition[] = [
   certificateSigningController,
   certificateApproval,
   certificateCleaner,
+  podCertificateCleaner,
+  trustBundlePublisher,
+  storageVersionMigrator,
   bootstrapSigner,
   tokenCleaner,
   serviceRangeController,

@@ -1,4 +1,4 @@
-// Certificate request cleaner: deletes requests of which nothing more will come (upstream's certificatesigningrequest-cleaner-controller).
+// Certificate request cleaners: delete the CertificateSigningRequests and PodCertificateRequests of which nothing more will come.
 
 import { resources } from '../../client/index.js'
 import type { CertificateSigningRequest } from '../../kinds/index.js'
@@ -7,6 +7,7 @@ import { type ControllerDefinition, doneIf } from '../controller.js'
 
 const decidedMs = 3_600_000 // Signed, denied or failed.
 const pendingMs = 86_400_000
+const podRequestMs = 900_000 // Answered or not.
 
 export const certificateCleaner: ControllerDefinition = {
   name: 'certificatesigningrequest-cleaner-controller',
@@ -18,7 +19,7 @@ export const certificateCleaner: ControllerDefinition = {
       resource: resources.certificateSigningRequests,
       wants: request => !isBeingDeleted(request),
       *reconcile(request) {
-        const leftMs = cleanedAtMs(request) - scope.ctx.clusterMs
+        const leftMs = cleanedAtMs(request, scope.gates.has('CSRCleanerRemovesUnissued')) - scope.ctx.clusterMs
         if (leftMs <= 0) return doneIf(yield* scope.client.delete(resources.certificateSigningRequests, request.metadata))
         if (leftMs < Number.POSITIVE_INFINITY) requests.again(objectKey(request.metadata), leftMs)
         return 'done'
@@ -27,10 +28,37 @@ export const certificateCleaner: ControllerDefinition = {
   }
 }
 
+export const podCertificateCleaner: ControllerDefinition = {
+  name: 'podcertificaterequest-cleaner-controller',
+  gate: 'PodCertificateRequest',
+  interests: [{ resource: resources.podCertificateRequests }],
+  needs: [],
+  start(scope) {
+    const resource = resources.podCertificateRequests
+    const requests = scope.keep({
+      resource,
+      metadataOnly: true,
+      wants: request => !isBeingDeleted(request),
+      *reconcile({ metadata }) {
+        const { creationTimestamp = '', uid = '' } = metadata
+        const leftMs = (parseTime(creationTimestamp) ?? 0) + podRequestMs - scope.ctx.clusterMs
+        if (leftMs <= 0) return doneIf(yield* scope.client.delete(resource, metadata, { preconditions: { uid } }), 'Conflict')
+        requests.again(objectKey(metadata), leftMs)
+        return 'done'
+      }
+    })
+  }
+}
+
 /** In Unix milliseconds; Infinity: somebody still has to sign it. */
-export function cleanedAtMs({ metadata, status }: CertificateSigningRequest): number {
+export function cleanedAtMs({ metadata, status }: CertificateSigningRequest, removesUnissued = false): number {
   const { conditions = [], certificate = '' } = status ?? {}
   if (conditions.length === 0) return (parseTime(metadata.creationTimestamp ?? '') ?? Number.POSITIVE_INFINITY) + pendingMs
-  const over = conditions.filter(({ type }) => type === 'Denied' || type === 'Failed' || (type === 'Approved' && certificate !== ''))
-  return Math.min(...over.map(({ lastUpdateTime = '' }) => (parseTime(lastUpdateTime) ?? Number.POSITIVE_INFINITY) + decidedMs))
+  const keptMs = (type: string): number => {
+    if (type === 'Denied' || type === 'Failed' || (type === 'Approved' && certificate !== '')) return decidedMs
+    return type === 'Approved' && removesUnissued ? pendingMs : Number.POSITIVE_INFINITY
+  }
+  return Math.min(
+    ...conditions.map(({ type, lastUpdateTime = '' }) => (parseTime(lastUpdateTime) ?? Number.POSITIVE_INFINITY) + keptMs(type))
+  )
 }

@@ -73,6 +73,7 @@ t.test('certificate requests do not stay for ever', async t => {
     const status = { conditions, ...(certificate === undefined ? {} : { certificate }) }
     const request = { metadata: { creationTimestamp: at(0) }, status } as unknown as CertificateSigningRequest
     t.equal(cleanedAtMs(request), seconds * 1000, name)
+    t.equal(cleanedAtMs(request, true), Math.min(seconds, 86_500) * 1000, `${name}, since 1.35`)
   }
 })
 

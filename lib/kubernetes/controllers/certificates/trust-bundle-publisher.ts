@@ -1,0 +1,39 @@
+// Trust bundle publisher: keeps exactly one ClusterTrustBundle of the signer `kubernetes.io/kube-apiserver-serving`, with the authorities
+// by which clients verify the API server. It is named after its content.
+
+import { formatPem, hexOf, readPem, sha256 } from '../../../runtime/std/index.js'
+import { resources } from '../../client/index.js'
+import { parseCertificate } from '../../kinds/index.js'
+import { isBeingDeleted } from '../../object/index.js'
+import { type ControllerDefinition, doneIf } from '../controller.js'
+
+const signerName = 'kubernetes.io/kube-apiserver-serving'
+const digestBytes = 12
+
+export const trustBundlePublisher: ControllerDefinition = {
+  name: 'kube-apiserver-serving-clustertrustbundle-publisher-controller',
+  gate: 'ClusterTrustBundle',
+  interests: [{ resource: resources.namespaces }],
+  needs: [],
+  start(scope) {
+    const { client, options } = scope
+    // With --tls-cert-file clients also trust the server's own certificate, which a bundle may not hold.
+    const authorities = readPem(options.rootCaPem).filter(block => parseCertificate(block)?.isAuthority)
+    if (authorities.length === 0) return
+    const trustBundle = [...new Set(authorities.map(formatPem))].join('')
+    const name = `${signerName.replace('/', ':')}:${hexOf(sha256(trustBundle).subarray(0, digestBytes))}`
+    const [resource, spec] = [resources.clusterTrustBundles, { signerName, trustBundle }]
+    const bundles = scope.informer({ resource, fieldSelector: `spec.signerName=${signerName}` })
+    const queue = scope.loop({
+      *reconcile() {
+        const own = bundles.store.get(name)
+        if (own === undefined) return doneIf(yield* client.create(resource, { metadata: { name }, spec }))
+        if (own.spec.trustBundle !== trustBundle) return doneIf(yield* client.update(resource, { ...own, spec }))
+        const other = [...bundles.store.values()].find(bundle => bundle !== own && !isBeingDeleted(bundle))
+        return other === undefined ? 'done' : doneIf(yield* client.delete(resource, other.metadata))
+      }
+    })
+    const again = (): void => queue.add(name)
+    bundles.addHandler({ add: again, update: again, delete: again, listed: again })
+  }
+}

@@ -1,0 +1,89 @@
+// StorageVersionMigrations rewrite what is stored: after a change of the encryption key, and of a CRD's storage version.
+
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import t from 'tap'
+import { findCondition } from '../../lib/kubernetes/object/index.js'
+import { type RunningCluster, startCluster } from '../../lib/testing/index.js'
+import { until } from './cluster.js'
+
+const home = fs.mkdtempSync(`${tmpdir()}/kabuki-migration-`)
+let cluster: RunningCluster
+t.teardown(async () => {
+  await cluster?.stop()
+  fs.rmSync(home, { recursive: true, force: true })
+})
+
+async function restart(...names: string[]): Promise<void> {
+  await cluster?.stop()
+  const keys = names.map(name => ({ name, secret: btoa(name.padEnd(32)) }))
+  const resources = [{ resources: ['secrets'], providers: [{ aesgcm: { keys } }] }]
+  fs.writeFileSync(
+    `${home}/keys.json`,
+    JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration', resources })
+  )
+  const flags = [`--encryption-provider-config=${home}/keys.json`]
+  cluster = await startCluster({ kubernetesVersion: '1.37', runtime: 'simulated', threads: 'one', dataDir: `${home}/data`, flags })
+}
+
+/** Resolves to the message of its end. */
+async function migrate(group: string, resource: string, waitMs = 0): Promise<string | undefined> {
+  const head = { apiVersion: 'storagemigration.k8s.io/v1', kind: 'StorageVersionMigration', metadata: { name: '', generateName: 'm-' } }
+  const made = await cluster.client.create({ ...head, spec: { resource: { group, resource } } })
+  if (waitMs > 0) await cluster.advance(waitMs)
+  const over = await cluster.client.until(made, now => findCondition(now?.status.conditions, 'Running')?.status === 'False')
+  return over?.status.conditions[1].message
+}
+
+t.test('the old key can go', { timeout: 120_000 }, async t => {
+  await restart('old')
+  await cluster.client.apply(
+    Array.from({ length: 20 }, (_, index) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name: `s${index}` } }))
+  )
+  await restart('new', 'old')
+  t.equal(await migrate('', 'secrets'), 'Migration completed')
+  await restart('new')
+  t.equal((await cluster.client.list('v1', 'Secret', { namespace: 'default' })).length, 20)
+})
+
+t.test('the old version can go, but not after a failure', { timeout: 120_000 }, async t => {
+  const { client } = cluster
+  const crd = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition', metadata: { name: 'gears.example.com' } }
+  const define = (stored: string) => {
+    const versions = ['v1', 'v2'].map(name => ({
+      name,
+      served: true,
+      storage: name === stored,
+      schema: { openAPIV3Schema: { type: 'object' } }
+    }))
+    return client.apply({ ...crd, spec: { group: 'example.com', scope: 'Namespaced', names: { plural: 'gears', kind: 'Gear' }, versions } })
+  }
+  await define('v1')
+  const gear = await until('a gear', () =>
+    client.create({ apiVersion: 'example.com/v1', kind: 'Gear', metadata: { name: 'a' } }).catch(() => undefined)
+  )
+  await define('v2')
+  const patches = {
+    user: 'system:serviceaccount:kube-system:storage-version-migrator-controller',
+    verb: 'patch',
+    resource: 'gears',
+    times: 1
+  }
+  await cluster.chaos.api({ ...patches, status: 403 })
+  t.match(await migrate('example.com', 'gears'), /^1\/1 not yet migrated/)
+  t.strictSame((await client.read(crd)).status.storedVersions, ['v1', 'v2'])
+
+  await cluster.chaos.api({ ...patches, status: 500 })
+  t.strictSame(await Promise.all([1, 2].map(() => migrate('example.com', 'gears'))), ['Migration completed', 'Migration completed'])
+  const { metadata } = await client.read(gear)
+  t.not(metadata.resourceVersion, gear.metadata.resourceVersion)
+  t.equal(metadata.generation, 1)
+  const { status } = await client.read(crd)
+  t.strictSame(status.storedVersions, ['v2'])
+  t.match(findCondition(status.conditions, 'StorageMigrating'), { status: 'False', reason: 'MigrationSucceeded' })
+})
+
+t.test('what cannot be migrated fails', { timeout: 120_000 }, async t => {
+  t.match(await migrate('', 'bindings'), /does not support discovery operations/)
+  t.equal(await migrate('example.com', 'absent', 60_000), 'resource does not exist in discovery')
+})
