@@ -6,7 +6,7 @@
 
 import type { CertificateFacts, ExaminedCertificate, IssuedCertificate, IssueOrder } from '../../io/crypto/index.js'
 import type { HttpRequest, HttpResponse } from '../../io/http/index.js'
-import type { FetchResponse, HeardPiece, SentHeaders, SocketsHearer } from '../../io/sockets/index.js'
+import type { FetchRequest, FetchResponse, HeardPiece, SentHeaders, SocketsHearer } from '../../io/sockets/index.js'
 import type { ExecResult, KeyPair, PodIdentity } from '../../kubernetes/kubelet/index.js'
 import type { Flow, Outcome } from '../../runtime/actor/index.js'
 import type { ShellEntry, ShellFiles } from '../shell/index.js'
@@ -18,8 +18,8 @@ export interface Usage {
   readonly memoryBytes: number
 }
 
-export interface ProgramRequest {
-  readonly scheme?: 'http' | 'https' // Certificates are not verified.
+export interface ProgramRequest extends Pick<FetchRequest, 'trust' | 'podCaPem'> {
+  readonly scheme?: 'http' | 'https'
   readonly host: string // A name or an address.
   readonly port: number
   readonly method: string
@@ -51,7 +51,7 @@ export interface Process {
   err(line: string): void
   exit(code: number): void
   /** Serves HTTP on that port of the pod's address, over TLS if it has a certificate (`other`: for whoever asks by its name); it is up before the container counts as started. */
-  listenHttp(port: number, tls?: Certificate & { readonly other?: Certificate | undefined }): void
+  listenHttp(port: number, tls?: Certificate & { readonly other?: Certificate | undefined; readonly podCaPem?: string }): void
   /** From now on that port, which is served over TLS, shows this certificate. */
   identify(port: number, certificate: Certificate): void
   /** Answers health checks of gRPC on that port, as `Running.health` says. */

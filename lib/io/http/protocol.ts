@@ -67,6 +67,8 @@ export interface HttpRequest extends HeaderFields {
   readonly client: { readonly commonName: string; readonly organizations: readonly string[]; readonly digest?: string } | null
   /** The common name of a certificate that is a proxy's. */
   readonly proxy?: string
+  /** The URIs of a certificate that `podCaPem` vouches for. */
+  readonly podUris?: readonly string[]
   /** It showed a certificate that none of the listener's authorities signed, or whose time is over. */
   readonly refusedCertificate?: boolean
   /** Nobody has authenticated on its connection yet (`awaitsProof`). */

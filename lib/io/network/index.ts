@@ -33,4 +33,5 @@ export {
 } from './network.js'
 export { connectionOf, type Served, serveOnHost } from './on-host.js'
 export { type ClaimedPort, claimProgramPort, holdDatagrams, isPortFree } from './port-claims.js'
+export { signedPeer } from './signature-chain.js'
 export { distrustOf, trusting } from './trust.js'

@@ -18,5 +18,7 @@ export interface ServerOptions extends SocketAddress {
     readonly clientCaPem?: string
     /** Who signs those of proxies that say whom they speak for, where that is asked. It may be the same. */
     readonly proxyCaPem?: string
+    /** Instead of both, for HTTP: who signs the certificates of pods, which name a URI (network/signature-chain.ts). */
+    readonly podCaPem?: string
   }
 }

@@ -142,6 +142,8 @@ export interface FetchRequest extends Destination {
   readonly scheme: 'http' | 'https'
   /** Who must answer over TLS. Absent: anybody. */
   readonly trust?: Trust
+  /** Instead of the `caPem` of `trust`: who signs the certificates of pods (network/signature-chain.ts). */
+  readonly podCaPem?: string
   readonly method: string
   readonly path: string
   readonly headers: SentHeaders

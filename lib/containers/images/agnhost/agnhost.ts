@@ -14,6 +14,7 @@ import { conversionWebhook } from './conversion-webhook.js'
 import { grpcHealthChecking } from './grpc-health-checking.js'
 import { guestbook } from './guestbook.js'
 import { mounttest } from './mounttest.js'
+import { mtlsClient, mtlsServer } from './mutual-tls.js'
 import { netexec } from './netexec.js'
 import { nettest, noSnatTest, noSnatTestProxy } from './peers.js'
 import { resourceConsumer, resourceConsumerController } from './resource-consumer.js'
@@ -37,6 +38,8 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
   liveness,
   'logs-generator': logsGenerator,
   mounttest,
+  mtlsclient: mtlsClient,
+  mtlsserver: mtlsServer,
   netexec,
   nettest,
   'no-snat-test': noSnatTest,

@@ -66,7 +66,7 @@ export function* serveReviews(process: Process, args: readonly string[], judge: 
   }
 }
 
-function* read(process: Process, path: string): Flow<string | undefined> {
+export function* read(process: Process, path: string): Flow<string | undefined> {
   const entry = path === '' ? null : yield* process.look(path)
   return entry?.kind === 'file' ? decoder.decode(entry.bytes) : undefined
 }

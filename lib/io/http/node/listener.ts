@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https'
 import type { Socket } from 'node:net'
 import type { SecureContextOptions, TLSSocket } from 'node:tls'
-import { acceptedBy, closed, opened } from '../../network/index.js'
+import { acceptedBy, closed, opened, signedPeer } from '../../network/index.js'
 import type { HttpListenOptions, HttpRequest } from '../index.js'
 import { BodyQueue } from './body-queue.js'
 import { isIssuedBy } from './certificate-chain.js'
@@ -56,6 +56,7 @@ interface Peer {
   readonly client: Client
   readonly proxy: string | undefined
   readonly refusedCertificate: boolean
+  readonly podUris: HttpRequest['podUris']
   readonly remoteAddress: string
   readonly remotePort: number
   readonly localAddress: string
@@ -214,6 +215,7 @@ export class HttpListener {
     const asked = tls?.clientCaPem !== undefined
     const peer: Peer = {
       ...(asked ? shownBy(socket as TLSSocket, tls) : { client: null, proxy: undefined }),
+      podUris: tls?.podCaPem === undefined ? undefined : urisOf(signedPeer(socket as TLSSocket, tls.podCaPem)),
       refusedCertificate: asked && isRefused(socket as TLSSocket),
       remoteAddress: this.#events.nameOf(socket.remoteAddress ?? ''),
       remotePort: socket.remotePort ?? 0,
@@ -236,11 +238,13 @@ function requestOf(exchange: Exchange, body: Uint8Array, fault: 'too large' | un
   const { method, path, headers, repeated } = exchange.asked
   const { client, remoteAddress, remotePort, localAddress, localPort } = peer
   const request = { id: exchange.id, method, path, headers, body, client, remoteAddress, remotePort, localAddress, localPort }
-  if (fault === undefined && !peer.refusedCertificate && peer.proxy === undefined && repeated === undefined) return request
+  if (fault === undefined && !peer.refusedCertificate && (peer.proxy ?? peer.podUris) === undefined && repeated === undefined)
+    return request
   return {
     ...request,
     ...(repeated !== undefined && { repeated }),
     ...(peer.proxy !== undefined && { proxy: peer.proxy }),
+    ...(peer.podUris !== undefined && { podUris: peer.podUris }),
     ...(peer.refusedCertificate && { refusedCertificate: true }),
     ...(fault !== undefined && { fault })
   }
@@ -252,7 +256,7 @@ function secureServer(tls: NonNullable<HttpListenOptions['tls']>): SecureServer 
     ALPNProtocols: ['h2', 'http/1.1'],
     handshakeTimeout: handshakeTimeoutMs,
     ...contextOf(tls),
-    ...(tls.clientCaPem !== undefined && { requestCert: true, rejectUnauthorized: false })
+    ...((tls.clientCaPem ?? tls.podCaPem) !== undefined && { requestCert: true, rejectUnauthorized: false })
   })
   const { other } = tls
   const names = other === undefined ? [] : (new X509Certificate(other.certPem).subjectAltName ?? '').matchAll(/DNS:([^,\s]+)/g)
@@ -268,6 +272,9 @@ const contextOf = (tls: NonNullable<HttpListenOptions['tls']>): SecureContextOpt
   secureOptions: tlsConstants.SSL_OP_NO_TICKET | tlsConstants.SSL_OP_NO_RENEGOTIATION,
   ...(tls.clientCaPem !== undefined && { ca: [tls.clientCaPem, tls.proxyCaPem ?? []].flat() })
 })
+
+const urisOf = (certificate: X509Certificate | undefined): string[] | undefined =>
+  certificate && (certificate.subjectAltName?.match(/(?<=(?:^|, )URI:)[^,]+/g) ?? [])
 
 const isRefused = (socket: TLSSocket): boolean => !socket.authorized && Object.keys(socket.getPeerCertificate()).length > 0
 

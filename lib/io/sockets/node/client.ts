@@ -3,6 +3,8 @@
 import * as dgram from 'node:dgram'
 import * as http from 'node:http'
 import * as https from 'node:https'
+import { isIP } from 'node:net'
+import type { TLSSocket } from 'node:tls'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import {
   carryDatagram,
@@ -13,6 +15,7 @@ import {
   fieldsOf,
   type Network,
   noFinalStatus,
+  signedPeer,
   socketError,
   trusting
 } from '../../network/index.js'
@@ -61,6 +64,7 @@ export function fetchOnce(network: Network, machine: string, request: FetchReque
     }
     const call = (secure ? https : http).request(options)
     call.once('socket', socket => network.carry(socket, request, from, machine))
+    call.once('socket', socket => checkPod(socket as TLSSocket, request))
     call.on('error', error => finish(trust === undefined ? error : distrustOf(error)))
     call.on('upgrade', (_, socket) => {
       socket.destroy()
@@ -84,6 +88,15 @@ export function fetchOnce(network: Network, machine: string, request: FetchReque
     })
     call.end(body)
     return () => call.destroy()
+  })
+}
+
+function checkPod(socket: TLSSocket, { podCaPem, trust, address }: FetchRequest): void {
+  if (podCaPem === undefined) return
+  socket.once('secureConnect', () => {
+    const [peer, name] = [signedPeer(socket, podCaPem), trust?.serverName ?? address]
+    const match = isIP(name) === 0 ? peer?.checkHost(name, { subject: 'never' }) : peer?.checkIP(name)
+    if (match === undefined) socket.destroy(socketError('untrusted', `no trusted certificate for ${name}`))
   })
 }
 

@@ -1,0 +1,29 @@
+// Signature chain: verifies a peer's certificates by their signatures, in the order in which it shows them.
+//
+// OpenSSL finds issuers by name, so it refuses a chain whose subjects are all empty. Go accepts one, and upstream's test signer of pod
+// certificates makes them. Name constraints, path lengths and usages are not checked: this is for stand-in images only.
+
+import { X509Certificate } from 'node:crypto'
+import type { TLSSocket } from 'node:tls'
+import { formatPem, readPem } from '../../runtime/std/index.js'
+
+const chainMax = 8
+
+/** Returns the peer's own certificate if its chain leads to one of these authorities. */
+export function signedPeer(socket: TLSSocket, caPem: string): X509Certificate | undefined {
+  try {
+    const roots = readPem(caPem).map(block => new X509Certificate(formatPem(block)))
+    const leadsToRoot = (one: X509Certificate, stepsLeft: number): boolean => {
+      const signs = (issuer: X509Certificate): boolean => issuer.ca && isCurrent(issuer) && one.verify(issuer.publicKey)
+      const next = one.issuerCertificate
+      return roots.some(signs) || (stepsLeft > 0 && next !== undefined && signs(next) && leadsToRoot(next, stepsLeft - 1))
+    }
+    const leaf = socket.getPeerX509Certificate()
+    return leaf !== undefined && isCurrent(leaf) && leadsToRoot(leaf, chainMax) ? leaf : undefined
+  } catch {
+    return undefined // A certificate or its key cannot be read.
+  }
+}
+
+const isCurrent = ({ validFrom, validTo }: X509Certificate): boolean =>
+  Date.parse(validFrom) <= Date.now() && Date.now() <= Date.parse(validTo)
