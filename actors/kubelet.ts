@@ -6,6 +6,7 @@ import { findModule, imageResolver, type ModuleImage } from '../lib/containers/i
 import { type ActorRuntimeOptions, type ContainerEvents, RuncRuntime, runcAddress } from '../lib/containers/runtime/index.js'
 import { SimulatedRuntime } from '../lib/containers/simulated/index.js'
 import { containersThread, StandInRuntime } from '../lib/containers/stand-in/index.js'
+import { cryptoPort } from '../lib/io/crypto/index.js'
 import { foldersPort } from '../lib/io/folders/index.js'
 import { type GrpcOwner, grpcPort } from '../lib/io/grpc/index.js'
 import { grpcHealthPort } from '../lib/io/grpc-health/index.js'
@@ -151,7 +152,7 @@ const openTimeoutMs = 5_000
 export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> = {
   name: 'kubelet',
   mailboxMax: 16_384,
-  ports: [socketsPort, grpcHealthPort, httpPort, textFilesPort, localGrpcPort, foldersPort, grpcPort],
+  ports: [socketsPort, grpcHealthPort, httpPort, textFilesPort, localGrpcPort, foldersPort, grpcPort, cryptoPort],
   init(ctx, args) {
     const facts = nodeFacts(args, { version: versionOf(gatesOf(args.gates)), ...(args.tls !== undefined && { port: kubeletPort }) })
     const client = new ApiClient(ctx as ClientContext, { apiservers: args.apiservers, fieldManager: 'kubelet' })
@@ -293,6 +294,7 @@ function surroundingsOf(ctx: KubeletContext, client: ApiClient, args: KubeletArg
     recorder: new Recorder(ctx as ClientContext, client, { component: 'kubelet', host: args.node }),
     sockets: ctx.port(socketsPort),
     health: ctx.port(grpcHealthPort),
+    crypto: () => ctx.port(cryptoPort),
     addresses: new PodAddresses(args.podPrefix),
     objects: new ObjectWatches(ctx as ClientContext, client),
     services: new Services(ctx as ClientContext, client),

@@ -1,5 +1,6 @@
 // PodHost: what the kubelet lends to the workers of its pods.
 
+import type { CryptoProtocol } from '../../io/crypto/index.js'
 import type { GrpcHealthProtocol } from '../../io/grpc-health/index.js'
 import type { SocketsProtocol } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
@@ -37,6 +38,8 @@ export interface NodeHost {
   readonly runtimes: Runtimes
   readonly sockets: Ref<SocketsProtocol>
   readonly health: Ref<GrpcHealthProtocol>
+  /** The port is opened at its first use. */
+  readonly crypto: () => Ref<CryptoProtocol>
   readonly addresses: PodAddresses
   readonly objects: ObjectWatches
   readonly services: Services

@@ -10,6 +10,7 @@ import { sandboxConfig, unenforced } from '../containers/sandbox-config.js'
 import { findHandler } from '../node/runtime-handlers.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
 import type { ContainerReport, SandboxReport, VolumeFiles } from '../runtime.js'
+import { hasCertificates, withOnlyCertificates } from '../volumes/certificate-sources.js'
 import { PodVolumes } from '../volumes/pod-volumes.js'
 import { showsItself } from '../volumes/volumes.js'
 
@@ -43,7 +44,11 @@ export class PodSandbox {
   constructor(host: PodHost, owner: PodSandboxOwner) {
     this.#host = host
     this.#owner = owner
-    this.#volumes = host.runtime.capabilities.volumes ? new PodVolumes(host, this) : undefined
+    if (host.runtime.capabilities.volumes) this.#volumes = new PodVolumes(host, this)
+    else if (hasCertificates(owner.pod)) {
+      // A signer can be tested with simulated pods: they ask for their certificates, and wait for them.
+      this.#volumes = new PodVolumes(host, { pod: withOnlyCertificates(owner.pod), podIp: '', mountable: () => this.mountable() })
+    }
     this.#report = host.runtime.sandboxes().find(({ pod }) => pod.uid === owner.uid)
     this.#isMade = this.#report !== undefined
   }

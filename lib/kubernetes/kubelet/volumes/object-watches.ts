@@ -1,9 +1,11 @@
 // ObjectWatches: the ConfigMaps and Secrets that volumes of this node's pods show: each is watched once, by its name, for as long as
 // a pod uses it. As upstream's watch-based manager, an immutable one is not watched on: it cannot change.
+// Trust bundles and certificate requests are watched whole, also once and only while a pod needs them.
 
 import { sleep } from '../../../runtime/actor/index.js'
-import { type ApiClient, type ClientContext, Informer, resources } from '../../client/index.js'
+import { type ApiClient, type ClientContext, Informer, type InformerOptions, resources } from '../../client/index.js'
 import type { ConfigMap, Secret } from '../../kinds/index.js'
+import type { ApiObject } from '../../object/index.js'
 
 export type ShownObject = ConfigMap | Secret
 export type ShownKind = 'configMaps' | 'secrets'
@@ -11,9 +13,14 @@ export type ShownKind = 'configMaps' | 'secrets'
 /** Told of each state from then on, the present one first; undefined: there is no such object. */
 type Watcher = (object: ShownObject | undefined) => void
 
-interface Entry {
-  readonly informer: Informer<ShownObject>
-  readonly watchers: Set<Watcher>
+interface Entry<T extends ApiObject = ShownObject> {
+  readonly informer: Informer<T>
+  readonly watchers: Set<(object: T | undefined) => void>
+}
+
+export interface SharedWatch<T extends ApiObject> {
+  readonly informer: Informer<T>
+  release(): void
 }
 
 export class ObjectWatches {
@@ -36,6 +43,29 @@ export class ObjectWatches {
     const entry = this.#entries.get(key) ?? this.#begin(key, kind, namespace, name)
     entry.watchers.add(watcher)
     if (entry.informer.synced) watcher(present(entry))
+    return this.#releaser(key, entry, watcher)
+  }
+
+  /** `watcher` is told of each object that comes, changes or goes, and of undefined when all are known for the first time. */
+  watchAll<T extends ApiObject>(options: InformerOptions<T>, watcher: (object: T | undefined) => void): SharedWatch<T> {
+    const key = `${options.resource.plural}?${options.fieldSelector}`
+    const known = this.#entries.get(key) as Entry<T> | undefined
+    const entry: Entry<T> = known ?? { informer: new Informer(this.#ctx, this.#client, options), watchers: new Set() }
+    const { informer, watchers } = entry
+    watchers.add(watcher)
+    if (known === undefined) {
+      this.#entries.set(key, entry as unknown as Entry)
+      const tell = (object?: T): void => {
+        for (const one of [...watchers]) one(object)
+      }
+      informer.addHandler({ add: (object, initial) => initial || tell(object), update: (_old, object) => tell(object), delete: tell })
+      informer.whenSynced(tell)
+      informer.start()
+    }
+    return { informer, release: this.#releaser(key, entry, watcher) }
+  }
+
+  #releaser<T extends ApiObject>(key: string, entry: Entry<T>, watcher: (object: T | undefined) => void): () => void {
     return () => {
       if (!entry.watchers.delete(watcher) || entry.watchers.size > 0) return
       this.#entries.delete(key)
@@ -60,7 +90,7 @@ export class ObjectWatches {
   }
 
   // In a turn of its own: an informer is not stopped by its handler.
-  #stop({ informer }: Entry): void {
+  #stop<T extends ApiObject>({ informer }: Entry<T>): void {
     this.#ctx.run(
       (function* () {
         yield* sleep('real', 0)

@@ -4,13 +4,14 @@
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import { resources } from '../../client/index.js'
+import { BackOff, resources } from '../../client/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
 import { claimNameOf, claimNamesOf, localVolumesPath } from '../../volumes/index.js'
 import { withAdvice } from '../inputs/missing-input.js'
 import { downwardFacts, type FetchedToken, fetchAll, fetchToken } from '../inputs/pod-inputs.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
 import { done, type VolumeFiles } from '../runtime.js'
+import { CertificateSources, hasCertificates } from './certificate-sources.js'
 import { type ClaimedVolume, localPath } from './claimed-volume.js'
 import { CsiVolumes } from './csi-volumes.js'
 import { type Growing, growVolume } from './expansion.js'
@@ -33,6 +34,7 @@ const localMounts = '/var/lib/kubelet/plugins/kubernetes.io/local-volume/mounts'
 const rootCa = 'kube-root-ca.crt'
 const shareLookMs = 5
 const shareWaitMs = 500 // Then it is asked for.
+const resumeRetryMs = { baseMs: 250, maxMs: 30_000 }
 const growthLookMs = 10_000
 const renewalRetryMs = 60_000 // As upstream's kubelet looks again.
 
@@ -57,6 +59,8 @@ export class PodVolumes {
   readonly #releases = new Map<string, () => void>() // Of what is watched.
   #files: readonly VolumeFiles[] | undefined
   #mended = true
+  #certificates: CertificateSources | undefined
+  #resuming: Running | undefined
 
   constructor(host: PodHost, owner: PodVolumesOwner) {
     this.#host = host
@@ -168,7 +172,20 @@ export class PodVolumes {
 
   /** Containers of an earlier life of the kubelet have them: what changed since comes to them now. */
   *resume(): Flow<void> {
-    if (yield* this.mount()) this.#host.runtime.refresh((this.#files ?? []).filter(({ kept }) => !kept))
+    if (yield* this.mount()) this.#refreshAll()
+    else if (this.#certificates !== undefined) this.#resuming = this.#host.ctx.run(this.#resumeLater())
+  }
+
+  /** The certificates that these containers have will expire, and new ones wait for their signer. */
+  *#resumeLater(): Flow<void> {
+    const backOff = new BackOff(resumeRetryMs, this.#host.ctx.random)
+    do yield* sleep('real', backOff.nextMs())
+    while (!(yield* this.mount()))
+    this.#refreshAll()
+  }
+
+  #refreshAll(): void {
+    this.#host.runtime.refresh((this.#files ?? []).filter(({ kept }) => !kept))
   }
 
   /** The runtime that had them is gone, or the pod gets another: the next `mount` provides them again. */
@@ -200,6 +217,9 @@ export class PodVolumes {
     this.#releases.clear()
     this.#renewing?.cancel()
     this.#growing?.cancel()
+    this.#resuming?.cancel()
+    this.#certificates?.release()
+    this.#certificates = undefined
     for (const { name } of this.#files ?? []) this.#host.remains.look(this.#host, name) // Its claim can go now.
   }
 
@@ -232,6 +252,7 @@ export class PodVolumes {
 
   *#fetch(): Flow<void> {
     const { pod } = this.#owner
+    if (this.#certificates === undefined && hasCertificates(pod)) yield* this.#beginCertificates()
     const needed = volumeSources(pod)
     if (needed.configMaps.has(rootCa)) yield* this.#share('configMaps', rootCa)
     for (const kind of ['configMaps', 'secrets'] as const) {
@@ -242,6 +263,13 @@ export class PodVolumes {
     yield* this.#fetchTokens()
     for (const name of claimNamesOf(pod)) yield* this.#fetchClaim(name)
     yield* this.#csi.publish(this.#claims)
+  }
+
+  /** It waits a moment, so that a prompt signer causes no FailedMount event. */
+  *#beginCertificates(): Flow<void> {
+    const sources = new CertificateSources(this.#host, this.#owner.pod, () => this.#sourceChanged())
+    this.#certificates = sources
+    for (let waitMs = shareLookMs; waitMs < shareWaitMs && sources.isWaiting; waitMs *= 2) yield* sleep('real', waitMs)
   }
 
   *#fetchClaim(name: string): Flow<void> {
@@ -290,6 +318,7 @@ export class PodVolumes {
         const pulled = this.#host.runtime.standInFor(reference)
         return pulled === undefined ? {} : imageFiles(pulled, pod)
       },
+      projectionOf: (volume, index) => this.#certificates?.projectionOf(volume, index),
       claim: name => this.#claims.get(name),
       publishedOf: volume => this.#csi.of(volume)
     }
@@ -318,6 +347,10 @@ export class PodVolumes {
     if (this.#objects.get(key)?.metadata.resourceVersion === object?.metadata.resourceVersion) return
     if (object === undefined) this.#objects.delete(key)
     else this.#objects.set(key, object)
+    this.#sourceChanged()
+  }
+
+  #sourceChanged(): void {
     if (this.#files === undefined) this.#owner.mountable()
     else this.changed()
   }

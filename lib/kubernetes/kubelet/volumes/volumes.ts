@@ -23,7 +23,12 @@ export interface VolumeSources extends Sources {
   claim(name: string): ClaimedVolume | undefined
   /** By the pod's name for it; undefined: no driver has it. */
   publishedOf(volume: string): PublishedVolume | undefined
+  /** Of the source at that index, if it is a trust bundle or a certificate. */
+  projectionOf?(volume: Volume, index: number): Projection | undefined
 }
+
+/** The files of one source of a projected volume, or why it has none. */
+export type Projection = readonly (readonly [path: string, text: string])[] | string
 
 export interface WantedToken {
   readonly audience: string // '': the API.
@@ -244,7 +249,12 @@ function fill(draft: Draft, pod: Pod, volume: Volume, sources: VolumeSources, fa
   if (downwardAPI !== undefined) return addDownward(draft, downwardAPI.items ?? [], pod, facts)
   if (image !== undefined) return void Object.assign(draft.files, sources.image(image.reference ?? ''))
   if (projected !== undefined) {
-    for (const source of projected.sources ?? []) addProjected(draft, source, pod, sources, facts)
+    for (const [index, source] of (projected.sources ?? []).entries()) {
+      const files = sources.projectionOf?.(volume, index)
+      if (typeof files === 'string') throw new Unmountable(files)
+      if (files === undefined) addProjected(draft, source, pod, sources, facts)
+      else for (const [path, text] of files) putCredential(draft, pod, path, text)
+    }
     return
   }
   const kind = Object.keys(volume).find(name => name !== 'name')
@@ -313,10 +323,15 @@ function addProjected(draft: Draft, source: ProjectedSource, pod: Pod, sources: 
   if (token === undefined) {
     throw new Unmountable(`failed to fetch token for service account "${pod.spec.serviceAccountName ?? 'default'}"`)
   }
+  putCredential(draft, pod, serviceAccountToken.path, token)
+}
+
+/** Only the pod's user or group may read it, if the pod names one. */
+function putCredential(draft: Draft, pod: Pod, path: string, text: string): void {
   const user = userOf(pod)
   const isOwned = user !== undefined || pod.spec.securityContext?.fsGroup !== undefined
-  put(draft, serviceAccountToken.path, token, isOwned ? tokenMode : draft.defaultMode)
-  if (user !== undefined) setOwn(draft.owners, serviceAccountToken.path, user)
+  put(draft, path, text, isOwned ? tokenMode : draft.defaultMode)
+  if (user !== undefined) setOwn(draft.owners, path, user)
 }
 
 /** The user of all its containers; undefined: they have several, or the images say (upstream's FsUserFrom). */

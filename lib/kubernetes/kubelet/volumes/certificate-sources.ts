@@ -1,0 +1,96 @@
+// CertificateSources: the `clusterTrustBundle` and `podCertificate` sources of one pod's projected volumes, and the files that they give.
+
+import { formatPem, readPem } from '../../../runtime/std/index.js'
+import { resources } from '../../client/index.js'
+import type { ClusterTrustBundle, Pod, PodCertificateRequest, ProjectedSource, Volume } from '../../kinds/index.js'
+import { matchesLabels, selectorOf } from '../../object/index.js'
+import type { PodHost } from '../pod-host.js'
+import type { SharedWatch } from './object-watches.js'
+import { notIssued, PodCertificate } from './pod-certificate.js'
+import type { Projection } from './volumes.js'
+
+type BundleSource = NonNullable<ProjectedSource['clusterTrustBundle']>
+
+const isCertificate = (source: ProjectedSource): boolean => (source.clusterTrustBundle ?? source.podCertificate) !== undefined
+const sourcesOf = ({ projected }: Volume): readonly ProjectedSource[] => projected?.sources ?? []
+
+export const hasCertificates = ({ spec }: Pod): boolean => spec.volumes?.some(volume => sourcesOf(volume).some(isCertificate)) === true
+
+/** Returns the pod with nothing else in its volumes. */
+export function withOnlyCertificates(pod: Pod): Pod {
+  const volumes = pod.spec.volumes?.map(volume => ({ name: volume.name, projected: { sources: sourcesOf(volume).filter(isCertificate) } }))
+  return { ...pod, spec: { ...pod.spec, volumes: volumes ?? [] } }
+}
+
+export class CertificateSources {
+  readonly #certificates = new Map<string, PodCertificate>() // By the volume's name and the source's index.
+  readonly #bundles: SharedWatch<ClusterTrustBundle> | undefined
+  readonly #requests: SharedWatch<PodCertificateRequest> | undefined
+
+  constructor(host: PodHost, pod: Pod, changed: () => void) {
+    const { objects, gates, facts } = host
+    const { volumes = [] } = pod.spec
+    const wanted = volumes.flatMap(sourcesOf).flatMap(source => source.clusterTrustBundle ?? [])
+    if (wanted.length > 0 && gates.has('ClusterTrustBundleProjection')) {
+      this.#bundles = objects.watchAll({ resource: resources.clusterTrustBundles }, bundle => {
+        if (bundle === undefined || wanted.some(source => isNamed(bundle, source))) changed()
+      })
+    }
+    const answered = (request: PodCertificateRequest | undefined): void => {
+      if (request === undefined || request.spec.podUID === pod.metadata.uid) for (const one of this.#certificates.values()) one.look()
+    }
+    for (const volume of gates.has('PodCertificateRequest') ? volumes : []) {
+      for (const [index, { podCertificate: source }] of sourcesOf(volume).entries()) {
+        if (source === undefined) continue
+        this.#requests ??= objects.watchAll(
+          { resource: resources.podCertificateRequests, fieldSelector: `spec.nodeName=${facts.name}` },
+          answered
+        )
+        const requests = this.#requests.informer.store
+        this.#certificates.set(`${volume.name}/${index}`, new PodCertificate(host, { pod, source, requests, changed }))
+      }
+    }
+  }
+
+  /** The API server or a signer has not answered yet. */
+  get isWaiting(): boolean {
+    return this.#bundles?.informer.synced === false || [...this.#certificates.values()].some(one => one.projection === notIssued)
+  }
+
+  /** Returns undefined for a source of another type. */
+  projectionOf(volume: Volume, index: number): Projection | undefined {
+    const { clusterTrustBundle, podCertificate } = sourcesOf(volume)[index] ?? {}
+    if (clusterTrustBundle !== undefined) return this.#anchors(clusterTrustBundle)
+    return podCertificate && (this.#certificates.get(`${volume.name}/${index}`)?.projection ?? 'feature gate PodCertificateRequest is off')
+  }
+
+  release(): void {
+    for (const one of this.#certificates.values()) one.stop()
+    this.#bundles?.release()
+    this.#requests?.release()
+  }
+
+  #anchors(source: BundleSource): Projection {
+    if (this.#bundles === undefined) return 'feature gate ClusterTrustBundleProjection is off'
+    const { synced, store } = this.#bundles.informer
+    if (!synced) return 'ClusterTrustBundle informer has not yet synced'
+    const { name, labelSelector, optional, path } = source
+    const selector = selectorOf(name === undefined ? labelSelector : {})
+    const found = [...store.values()].filter(bundle => isNamed(bundle, source) && matchesLabels(selector, bundle.metadata.labels))
+    if (found.length > 0 || optional === true) return [[path, [...new Set(found.flatMap(anchorsOf))].sort().join('')]]
+    if (name === undefined) return 'combination of signerName and labelSelector matched zero ClusterTrustBundles'
+    return `while getting ClusterTrustBundle: clustertrustbundle.certificates.k8s.io "${name}" not found`
+  }
+}
+
+const isNamed = ({ metadata, spec }: ClusterTrustBundle, { name, signerName }: BundleSource): boolean =>
+  name === undefined ? spec.signerName === signerName : metadata.name === name
+
+/** A bundle is read once for all pods that mount it. */
+const anchors = new WeakMap<ClusterTrustBundle, readonly string[]>()
+
+function anchorsOf(bundle: ClusterTrustBundle): readonly string[] {
+  const read = anchors.get(bundle) ?? readPem(bundle.spec.trustBundle ?? '').map(formatPem)
+  anchors.set(bundle, read)
+  return read
+}

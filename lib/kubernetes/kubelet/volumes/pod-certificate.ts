@@ -1,0 +1,157 @@
+// PodCertificate: the key and certificate of one `podCertificate` source, requested of its signer and renewed when the signer says.
+//
+// Each certificate has a new key, which only this kubelet and the pod know. A kubelet that restarts asks anew. A denial or a failure is final.
+
+import type { KeyOrder, StubRequest } from '../../../io/crypto/index.js'
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
+import { formatPem, readPem } from '../../../runtime/std/index.js'
+import { BackOff, type Lister, resources } from '../../client/index.js'
+import type { Pod, PodCertificateRequest, ProjectedSource } from '../../kinds/index.js'
+import { field, objectKey, parseTime } from '../../object/index.js'
+import { type PodHost, subjectOf } from '../pod-host.js'
+import type { Projection } from './volumes.js'
+
+// On the cluster's clock, as upstream has them.
+const lookEveryMs = 60_000
+const abandonAfterMs = 600_000 // A request that is gone is made again once it would be this old.
+const overdueAfterMs = 600_000
+const jitterMsMax = 300_000
+
+const keyTimeoutMs = 60_000
+const retryLimits = { baseMs: 50, maxMs: 15_000 }
+export const notIssued = 'credential bundle is not issued yet'
+
+interface Order {
+  readonly pod: Pod
+  readonly source: NonNullable<ProjectedSource['podCertificate']>
+  readonly requests: Lister<PodCertificateRequest>
+  changed(): void
+}
+
+export class PodCertificate {
+  projection: Projection = notIssued
+  readonly #host: PodHost
+  readonly #order: Order
+  #stub: StubRequest | undefined // Kept while the request cannot be created: an RSA key takes a second.
+  #pending: { readonly key: string; readonly keyPem: string; readonly abandonAtMs: number } | undefined
+  #refreshAtMs = Number.NEGATIVE_INFINITY
+  #warnings: readonly (readonly [atMs: number, reason: string, message: string])[] = []
+  #isOver = false
+
+  constructor(host: PodHost, order: Order) {
+    this.#host = host
+    this.#order = order
+    host.ctx.run(this.#keep())
+  }
+
+  stop(): void {
+    this.#isOver = true
+  }
+
+  /** Takes the signer's answer, if there is one. */
+  look(): void {
+    if (this.#pending === undefined || this.#isOver) return
+    const { key, keyPem, abandonAtMs } = this.#pending
+    const request = this.#order.requests.get(key)
+    if (request === undefined && this.#host.ctx.clusterMs > abandonAtMs) this.#pending = undefined
+    const { status = {} } = request ?? {}
+    const { type, reason = '', message = '' } = status.conditions?.[0] ?? {}
+    if (type === undefined) return
+    this.#pending = undefined
+    if (type === 'Issued') this.#take(keyPem, status)
+    else {
+      const why = [`reason=${field.quote(reason)}`, `message=${field.quote(message)}`]
+      this.projection = `PodCertificateRequest was permanently ${type.toLowerCase()}: ${why.join(' ')}`
+      this.#warn(type, `PodCertificateRequest ${key} ${type === 'Denied' ? 'was denied' : 'failed'}, ${why.join(', ')}`)
+      this.stop()
+    }
+    this.#order.changed()
+  }
+
+  #take(keyPem: string, { certificateChain = '', beginRefreshAt = '', notAfter = '' }: NonNullable<PodCertificateRequest['status']>): void {
+    const { credentialBundlePath = '', keyPath = '', certificateChainPath = '' } = this.#order.source
+    const chain = readPem(certificateChain).map(formatPem).join('')
+    const files = new Map<string, string>()
+      .set(credentialBundlePath, keyPem + chain)
+      .set(keyPath, keyPem)
+      .set(certificateChainPath, chain)
+    this.projection = [...files].filter(([path]) => path !== '')
+    this.#refreshAtMs = this.#jittered(parseTime(beginRefreshAt) ?? 0)
+    this.#warnings = [
+      [this.#refreshAtMs + overdueAfterMs, 'CertificateOverdueForRefresh', 'PodCertificate refresh overdue'],
+      [parseTime(notAfter) ?? 0, 'CertificateExpired', 'PodCertificate expired']
+    ]
+  }
+
+  *#keep(): Flow<void> {
+    const { ctx } = this.#host
+    const backOff = new BackOff(retryLimits, ctx.random)
+    for (; !this.#isOver; this.look()) {
+      const nowMs = ctx.clusterMs
+      for (const [atMs, reason, message] of this.#warnings) if (atMs < nowMs) this.#warn(reason, message)
+      this.#warnings = this.#warnings.filter(([atMs]) => atMs >= nowMs)
+      if (this.#pending !== undefined || nowMs < this.#refreshAtMs) {
+        backOff.reset()
+        yield* sleep('cluster', lookEveryMs)
+        continue
+      }
+      const fault = yield* this.#request()
+      if (typeof this.projection === 'string') this.projection = fault === undefined ? notIssued : `${notIssued}: ${fault}`
+      if (fault === undefined) continue
+      ctx.log('no certificate request', { pod: objectKey(this.#order.pod.metadata), message: fault })
+      yield* sleep('real', backOff.nextMs())
+    }
+  }
+
+  /** Returns why no request was made. */
+  *#request(): Flow<string | undefined> {
+    const { ctx, client, facts, crypto } = this.#host
+    const { pod, source } = this.#order
+    const { namespace = '', name = '', uid = '' } = pod.metadata
+    const { serviceAccountName = 'default' } = pod.spec
+    if (this.#stub === undefined) {
+      const made = yield* ask(crypto(), keyTimeoutMs, 'stubRequest', keyOrderOf(source.keyType))
+      if (!made.ok) return `while generating keypair: ${made.error.detail}`
+      this.#stub = made.value
+    }
+    const account = yield* client.get(resources.serviceAccounts, { namespace, name: serviceAccountName })
+    if (!account.ok) return `while fetching service account: ${account.error.message}`
+    const node = yield* client.get(resources.nodes, { name: facts.name })
+    if (!node.ok) return node.error.message
+    if (this.#isOver) return undefined
+    const abandonAtMs = this.#jittered(ctx.clusterMs + abandonAfterMs)
+    const created = yield* client.create(resources.podCertificateRequests, {
+      metadata: { namespace, generateName: 'req-', ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid }] },
+      spec: {
+        signerName: source.signerName,
+        podName: name,
+        podUID: uid,
+        serviceAccountName,
+        serviceAccountUID: account.value.metadata.uid,
+        nodeName: facts.name,
+        nodeUID: node.value.metadata.uid,
+        maxExpirationSeconds: source.maxExpirationSeconds,
+        stubPKCS10Request: this.#stub.request,
+        unverifiedUserAnnotations: source.userAnnotations
+      }
+    })
+    if (!created.ok) return created.error.message
+    this.#pending = { key: objectKey(created.value.metadata), keyPem: this.#stub.keyPem, abandonAtMs }
+    this.#stub = undefined
+    return undefined
+  }
+
+  #jittered(atMs: number): number {
+    return atMs + this.#host.ctx.random() * jitterMsMax
+  }
+
+  #warn(reason: string, message: string): void {
+    this.#host.recorder.event(subjectOf(this.#order), 'Warning', reason, message)
+  }
+}
+
+/** `RSA3072`, `ECDSAP256`, `ED25519` */
+function keyOrderOf(type = ''): KeyOrder {
+  const [, algorithm = 'Ed25519', bits = 0] = /^(RSA|ECDSA)P?(\d+)$/.exec(type) ?? []
+  return { algorithm: algorithm as KeyOrder['algorithm'], sizeBits: Number(bits) }
+}

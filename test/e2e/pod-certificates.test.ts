@@ -1,0 +1,191 @@
+// Trust bundles and pod certificates in a cluster of 1.37, with this test as the signer.
+
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import t from 'tap'
+import { Client, type KubernetesObject, type RunningCluster, startCluster } from '../../lib/testing/index.js'
+import { answer, Signer } from '../kubernetes/kinds/fixture-signer.js'
+import { until } from './cluster.js'
+
+const apiVersion = 'certificates.k8s.io/v1'
+const requests = `/apis/${apiVersion}/namespaces/default/podcertificaterequests`
+const signerName = 'example.com/pods'
+const signer = new Signer()
+const spec = { signerName, trustBundle: signer.root.pem }
+const bundle = { apiVersion, kind: 'ClusterTrustBundle', metadata: { name: 'example.com:pods:1' }, spec }
+
+function podOf(name: string, container: object = { image: 'nginx' }, mountPath = '/usr/share/nginx/html') {
+  const paths = { credentialBundlePath: 'own', keyPath: 'key', certificateChainPath: 'chain' }
+  const sources = [
+    { podCertificate: { signerName, keyType: 'ECDSAP256', userAnnotations: { 'example.com/a': 'b' }, ...paths } },
+    { clusterTrustBundle: { signerName, labelSelector: {}, path: 'roots' } }
+  ]
+  const containers = [{ name: 'main', volumeMounts: [{ name: 'tls', mountPath }], ...container }]
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, labels: { name } },
+    spec: { containers, volumes: [{ name: 'tls', projected: { sources } }] }
+  }
+}
+
+function toolsOf(cluster: RunningCluster) {
+  const { client } = cluster
+  const pending = (pod: string) =>
+    until(`a request of ${pod}`, async () => {
+      const all = await client.list(apiVersion, 'PodCertificateRequest', { fieldSelector: `spec.podName=${pod}` })
+      return all.find(({ status }) => status.conditions === undefined)
+    })
+  const respond = (request: KubernetesObject, status: object, by = client) =>
+    by.request('PUT', `${requests}/${request.metadata.name}/status`, { ...request, status })
+  const issue = async (pod: string, by = signer): Promise<string> => {
+    const request = await pending(pod)
+    const status = by.issue(request.spec.stubPKCS10Request, Date.parse(request.metadata.creationTimestamp ?? '') - 60_000)
+    await respond(request, status)
+    return status.certificateChain
+  }
+  const event = (pattern: RegExp) =>
+    until(`${pattern}`, async () => (await client.list('v1', 'Event')).find(({ message }) => pattern.test(message)))
+  const running = (name: string) => client.until(podOf(name), pod => pod?.status.phase === 'Running')
+  return { client, pending, respond, issue, event, running }
+}
+
+t.test('with stand-ins', { timeout: 120_000 }, async t => {
+  const cluster = await startCluster({ kubernetesVersion: '1.37' })
+  t.teardown(() => cluster.stop())
+  const { client, pending, respond, issue, event, running } = toolsOf(cluster)
+  const file = (name: string): Promise<string> => client.request('GET', `/api/v1/namespaces/default/pods/web/proxy/${name}`)
+  const shown = (name: string, text: string) => until(`a new ${name}`, async () => (await file(name).catch(() => '')).includes(text))
+  await client.create(bundle)
+  await client.create(podOf('web'))
+
+  await t.test("the API server's bundle is published, and mended", async t => {
+    const fieldSelector = 'spec.signerName=kubernetes.io/kube-apiserver-serving'
+    const own = await until('a bundle', async () => (await client.list(apiVersion, bundle.kind, { fieldSelector }))[0])
+    t.match(own.metadata.name, /^kubernetes\.io:kube-apiserver-serving:[0-9a-f]{24}$/)
+    const other = await client.create({ ...bundle, metadata: { name: `${own.metadata.name}x` }, spec: own.spec })
+    const changed = await client.replace({
+      ...own,
+      ...bundle,
+      metadata: own.metadata,
+      spec: { ...own.spec, trustBundle: spec.trustBundle }
+    })
+    await client.until(other, now => now === undefined)
+    await client.until(changed, now => now?.spec.trustBundle === own.spec.trustBundle)
+  })
+
+  await t.test('a node asks only for its own pods', async t => {
+    const request = await pending('web')
+    t.match(request.spec, { maxExpirationSeconds: 86_400, unverifiedUserAnnotations: { 'example.com/a': 'b' } })
+    const nodeOf = async (name: string) =>
+      new Client(await cluster.kubeconfigFor({ user: `system:node:${name}`, groups: ['system:nodes'] }))
+    const [node, other] = [await nodeOf(request.spec.nodeName), await nodeOf('other')]
+    t.teardown(() => [node.close(), other.close()])
+    const forged = Buffer.from(request.spec.stubPKCS10Request, 'base64')
+    forged.fill(0, forged.length - 8)
+    const table: [object, RegExp][] = [
+      [{ nodeName: 'other' }, /not the requesting node/],
+      [{ nodeUID: 'x' }, /inconsistent with the running node/],
+      [{ podName: 'x' }, /while retrieving pod "default\/x"/],
+      [{ podUID: 'x' }, /differs from running pod/],
+      [{ serviceAccountName: 'x' }, /contains serviceAccountName/],
+      [{ serviceAccountUID: 'x' }, /differs from the running service account/],
+      [{ signerName: 'example.com/x' }, /does not mount a podCertificate/],
+      [{ stubPKCS10Request: forged.toString('base64') }, /invalid signature/]
+    ]
+    for (const [change, wanted] of table)
+      await t.rejects(node.request('POST', requests, { metadata: { name: 'x' }, spec: { ...request.spec, ...change } }), wanted)
+    await t.resolves(node.request('GET', `${requests}/${request.metadata.name}`))
+    await t.rejects(other.request('GET', `${requests}/${request.metadata.name}`), /no relationship/)
+    await t.rejects(node.request('GET', requests), /nodeName field selector/)
+    await t.rejects(respond(request, {}, node), /may not access the status/)
+  })
+
+  await t.test('to sign and to attest are rights for a signer', async t => {
+    const ann = new Client(await cluster.kubeconfigFor({ user: 'ann' }))
+    t.teardown(() => ann.close())
+    const head = { apiVersion: 'rbac.authorization.k8s.io/v1', metadata: { name: 'ann' } }
+    const rules = [{ apiGroups: ['*'], resources: ['*'], verbs: ['update', 'patch'] }]
+    await client.create({ ...head, kind: 'ClusterRole', rules })
+    await client.create({
+      ...head,
+      kind: 'ClusterRoleBinding',
+      roleRef: { kind: 'ClusterRole', name: 'ann' },
+      subjects: [{ kind: 'User', name: 'ann' }]
+    })
+    const change = (more: object) => ann.patch({ ...bundle, metadata: { ...bundle.metadata, ...more } })
+    await until('a finalizer needs no such right', () => change({ finalizers: ['example.com/a'] }).catch(() => undefined))
+    await t.rejects(change({ labels: { a: 'b' } }), /not permitted to attest/)
+    await t.rejects(respond(await pending('web'), { conditions: [answer('Denied')] }, ann), /"ann" is not permitted to "sign"/)
+    await t.rejects(respond(await pending('web'), { conditions: [answer('Issued')] }), /at least one certificate/)
+  })
+
+  await t.test("agnhost's client and server know each other, and no stranger", async () => {
+    const agnhost = (name: string, line: string) => podOf(name, { image: 'registry.k8s.io/agnhost:2.59', args: line.split(' ') }, '/tls')
+    const call = (host: string) =>
+      `mtlsclient --fetch-url=https://${host}:8443/spiffe-echo --server-trust-bundle=/tls/roots --client-cred-bundle=/tls/own`
+    const pods = [
+      agnhost('server', 'mtlsserver --listen=:8443 --server-creds=/tls/own --spiffe-trust-bundle=/tls/roots'),
+      ...[agnhost('client', call('server')), agnhost('stranger', call('server')), agnhost('misled', call('server.default'))]
+    ]
+    await client.apply([
+      ...pods,
+      { apiVersion: 'v1', kind: 'Service', metadata: { name: 'server' }, spec: { selector: { name: 'server' }, ports: [{ port: 8443 }] } }
+    ])
+    for (const { metadata } of pods) await issue(metadata.name, metadata.name === 'stranger' ? new Signer() : signer)
+    for (const { metadata } of pods) await running(metadata.name)
+    const wanted = { client: 'Client Identity: spiffe://test/pod', stranger: 'status 401', misled: 'no trusted server' }
+    await cluster.settled()
+    await cluster.advance(10_000)
+    for (const [name, text] of Object.entries(wanted))
+      await until(text, async () => (await client.request('GET', `/api/v1/namespaces/default/pods/${name}/log`))?.includes(text))
+  })
+
+  await t.test('the files follow the bundle and the signer', async t => {
+    const chain = await issue('web')
+    await shown('chain', chain)
+    const key = await file('key')
+    t.ok(new X509Certificate(chain).checkPrivateKey(createPrivateKey(key)))
+    t.equal(await file('own'), key + chain)
+    const { pem } = new Signer().root
+    await client.create({
+      ...bundle,
+      metadata: { name: 'example.com:pods:2' },
+      spec: { signerName, trustBundle: `a note\n${pem}${spec.trustBundle}` }
+    })
+    await shown('roots', pem)
+    t.equal(await file('roots'), [pem, spec.trustBundle].sort().join(''))
+
+    await cluster.advance(1_000_000)
+    await shown('chain', await issue('web'))
+    t.not(await file('key'), key, 'each certificate has a new key')
+    await cluster.chaos.kill(`${(await client.read(podOf('web'))).spec.nodeName}/kubelet`)
+    await shown('chain', await issue('web'))
+
+    await cluster.advance(3_600_000)
+    await event(/PodCertificate refresh overdue/)
+    await event(/PodCertificate expired/)
+    t.ok(await file('chain'), 'the pod keeps what it has')
+  })
+})
+
+t.test('simulated pods wait for their certificates too', { timeout: 120_000 }, async t => {
+  const cluster = await startCluster({ kubernetesVersion: '1.37', runtime: 'simulated' })
+  t.teardown(() => cluster.stop())
+  const { client, pending, respond, issue, event, running } = toolsOf(cluster)
+  await client.apply(['issued', 'denied', 'forgotten'].map(name => podOf(name)))
+  await respond(await pending('denied'), { conditions: [answer('Denied')] })
+  await issue('issued')
+  await event(/permanently denied: reason="Because" message="so"/)
+  await event(/matched zero ClusterTrustBundles/)
+  await client.create(bundle)
+  await running('issued')
+  t.equal((await client.read(podOf('denied'))).status.phase, 'Pending')
+
+  const forgotten = await pending('forgotten')
+  await cluster.advance(1_000_000)
+  await client.until({ ...forgotten, apiVersion, kind: 'PodCertificateRequest' }, now => now === undefined)
+  await cluster.settled()
+  await cluster.advance(60_000)
+  await issue('forgotten')
+  await running('forgotten')
+})
