@@ -13,9 +13,13 @@ export const modelsOf = (version: KubernetesVersion): Record<string, Schema> =>
 export const models = modelsOf('1.34')
 
 const directory = 'test/kubernetes/kinds/rules'
-/** At least one right object of every kind. */
+/** At least one right object of every kind, as 1.34 has it. */
 export const bases = readdirSync(directory).flatMap(name =>
-  [...readFileSync(join(directory, name), 'utf8').matchAll(/^base (.+)$/gm)].map(([, text = '']) => parse(text) as ApiObject)
+  [
+    ...readFileSync(join(directory, name), 'utf8')
+      .replace(/^version .*/ms, '')
+      .matchAll(/^base (.+)$/gm)
+  ].map(([, text = '']) => parse(text) as ApiObject)
 )
 
 const texts = [
