@@ -9,6 +9,7 @@ import { until } from './cluster.js'
 const apiVersion = 'certificates.k8s.io/v1'
 const requests = `/apis/${apiVersion}/namespaces/default/podcertificaterequests`
 const signerName = 'example.com/pods'
+const longMs = 3_700_000 // More than a certificate lasts. Up to an hour the clock would move second by second.
 const signer = new Signer()
 const spec = { signerName, trustBundle: signer.root.pem }
 const bundle = { apiVersion, kind: 'ClusterTrustBundle', metadata: { name: 'example.com:pods:1' }, spec }
@@ -30,19 +31,23 @@ function podOf(name: string, container: object = { image: 'nginx' }, mountPath =
 
 function toolsOf(cluster: RunningCluster) {
   const { client } = cluster
-  const pending = (pod: string) =>
-    until(`a request of ${pod}`, async () => {
-      const all = await client.list(apiVersion, 'PodCertificateRequest', { fieldSelector: `spec.podName=${pod}` })
-      return all.find(({ status }) => status.conditions === undefined)
-    })
+  const unanswered = async (pod: string) => {
+    const all = await client.list(apiVersion, 'PodCertificateRequest', { fieldSelector: `spec.podName=${pod}` })
+    return all.find(({ status }) => status.conditions === undefined)
+  }
+  const pending = (pod: string) => until(`a request of ${pod}`, () => unanswered(pod))
   const respond = (request: KubernetesObject, status: object, by = client) =>
     by.request('PUT', `${requests}/${request.metadata.name}/status`, { ...request, status })
-  const issue = async (pod: string, by = signer): Promise<string> => {
-    const request = await pending(pod)
-    const status = by.issue(request.spec.stubPKCS10Request, Date.parse(request.metadata.creationTimestamp ?? '') - 60_000)
-    await respond(request, status)
-    return status.certificateChain
-  }
+  /** `skipMs`: how far the clock is moved while there is no request. */
+  const issue = (pod: string, by = signer, skipMs = 0): Promise<string> =>
+    until(`a certificate of ${pod}`, async () => {
+      const request = await unanswered(pod)
+      if (request === undefined) return void (skipMs > 0 && (await cluster.advance(skipMs)))
+      const now = await client.request('POST', '/api/v1/namespaces?dryRun=All', { metadata: { name: 'now' } })
+      const status = by.issue(request.spec.stubPKCS10Request, Date.parse(now.metadata.creationTimestamp) - 60_000)
+      await respond(request, status)
+      return status.certificateChain
+    })
   const event = (pattern: RegExp) =>
     until(`${pattern}`, async () => (await client.list('v1', 'Event')).find(({ message }) => pattern.test(message)))
   const running = (name: string) => client.until(podOf(name), pod => pod?.status.phase === 'Running')
@@ -138,6 +143,7 @@ t.test('with stand-ins', { timeout: 120_000 }, async t => {
     await cluster.advance(10_000)
     for (const [name, text] of Object.entries(wanted))
       await until(text, async () => (await client.request('GET', `/api/v1/namespaces/default/pods/${name}/log`))?.includes(text))
+    for (const pod of pods) await client.delete(pod)
   })
 
   await t.test('the files follow the bundle and the signer', async t => {
@@ -155,16 +161,16 @@ t.test('with stand-ins', { timeout: 120_000 }, async t => {
     await shown('roots', pem)
     t.equal(await file('roots'), [pem, spec.trustBundle].sort().join(''))
 
-    await cluster.advance(1_000_000)
-    await shown('chain', await issue('web'))
-    t.not(await file('key'), key, 'each certificate has a new key')
     await cluster.chaos.kill(`${(await client.read(podOf('web'))).spec.nodeName}/kubelet`)
     await shown('chain', await issue('web'))
 
-    await cluster.advance(3_600_000)
+    await cluster.advance(longMs)
     await event(/PodCertificate refresh overdue/)
     await event(/PodCertificate expired/)
     t.ok(await file('chain'), 'the pod keeps what it has')
+    const expired = await file('key')
+    await shown('chain', await issue('web', signer, 10_000))
+    t.not(await file('key'), expired, 'each certificate has a new key')
   })
 })
 
@@ -182,10 +188,8 @@ t.test('simulated pods wait for their certificates too', { timeout: 120_000 }, a
   t.equal((await client.read(podOf('denied'))).status.phase, 'Pending')
 
   const forgotten = await pending('forgotten')
-  await cluster.advance(1_000_000)
+  await cluster.advance(longMs)
   await client.until({ ...forgotten, apiVersion, kind: 'PodCertificateRequest' }, now => now === undefined)
-  await cluster.settled()
-  await cluster.advance(60_000)
-  await issue('forgotten')
+  await issue('forgotten', signer, 10_000)
   await running('forgotten')
 })

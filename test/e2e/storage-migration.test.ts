@@ -69,11 +69,11 @@ t.test('the old version can go, but not after a failure', { timeout: 120_000 }, 
     resource: 'gears',
     times: 1
   }
-  await cluster.chaos.api({ ...patches, status: 403 })
+  await cluster.chaos.api({ ...patches, fail: 403 })
   t.match(await migrate('example.com', 'gears'), /^1\/1 not yet migrated/)
   t.strictSame((await client.read(crd)).status.storedVersions, ['v1', 'v2'])
 
-  await cluster.chaos.api({ ...patches, status: 500 })
+  await cluster.chaos.api({ ...patches, fail: 500 })
   t.strictSame(await Promise.all([1, 2].map(() => migrate('example.com', 'gears'))), ['Migration completed', 'Migration completed'])
   const { metadata } = await client.read(gear)
   t.not(metadata.resourceVersion, gear.metadata.resourceVersion)
