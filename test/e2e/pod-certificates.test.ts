@@ -6,6 +6,8 @@ import { Client, type KubernetesObject, type RunningCluster, startCluster } from
 import { answer, Signer } from '../kubernetes/kinds/fixture-signer.js'
 import { until } from './cluster.js'
 
+const skip = process.env.KABUKI_LONG !== '1' && 'runs under KABUKI_LONG=1'
+
 const apiVersion = 'certificates.k8s.io/v1'
 const requests = `/apis/${apiVersion}/namespaces/default/podcertificaterequests`
 const signerName = 'example.com/pods'
@@ -124,7 +126,7 @@ t.test('with stand-ins', { timeout: 120_000 }, async t => {
     await t.rejects(respond(await pending('web'), { conditions: [answer('Issued')] }), /at least one certificate/)
   })
 
-  await t.test("agnhost's client and server know each other, and no stranger", async () => {
+  await t.test("agnhost's client and server know each other, and no stranger", { skip }, async () => {
     const agnhost = (name: string, line: string) => podOf(name, { image: 'registry.k8s.io/agnhost:2.59', args: line.split(' ') }, '/tls')
     const call = (host: string) =>
       `mtlsclient --fetch-url=https://${host}:8443/spiffe-echo --server-trust-bundle=/tls/roots --client-cred-bundle=/tls/own`
@@ -160,7 +162,9 @@ t.test('with stand-ins', { timeout: 120_000 }, async t => {
     })
     await shown('roots', pem)
     t.equal(await file('roots'), [pem, spec.trustBundle].sort().join(''))
+  })
 
+  await t.test('certificates are renewed, also by a kubelet that restarts', { skip }, async t => {
     await cluster.chaos.kill(`${(await client.read(podOf('web'))).spec.nodeName}/kubelet`)
     await shown('chain', await issue('web'))
 
@@ -174,7 +178,7 @@ t.test('with stand-ins', { timeout: 120_000 }, async t => {
   })
 })
 
-t.test('simulated pods wait for their certificates too', { timeout: 120_000 }, async t => {
+t.test('simulated pods wait for their certificates too', { skip, timeout: 120_000 }, async t => {
   const cluster = await startCluster({ kubernetesVersion: '1.37', runtime: 'simulated' })
   t.teardown(() => cluster.stop())
   const { client, pending, respond, issue, event, running } = toolsOf(cluster)

@@ -7,6 +7,8 @@ import { findCondition } from '../../lib/kubernetes/object/index.js'
 import { type RunningCluster, startCluster } from '../../lib/testing/index.js'
 import { until } from './cluster.js'
 
+const skip = process.env.KABUKI_LONG !== '1' && 'runs under KABUKI_LONG=1'
+
 const home = fs.mkdtempSync(`${tmpdir()}/kabuki-migration-`)
 let cluster: RunningCluster
 t.teardown(async () => {
@@ -35,8 +37,9 @@ async function migrate(group: string, resource: string, waitMs = 0): Promise<str
   return over?.status.conditions[1].message
 }
 
-t.test('the old key can go', { timeout: 120_000 }, async t => {
-  await restart('old')
+t.before(() => restart('old'))
+
+t.test('the old key can go', { skip, timeout: 120_000 }, async t => {
   await cluster.client.apply(
     Array.from({ length: 20 }, (_, index) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name: `s${index}` } }))
   )
