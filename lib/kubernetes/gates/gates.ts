@@ -38,7 +38,14 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   AuthorizePodWebsocketUpgradeCreatePermission: { switches: 'off' },
   CRDObservedGenerationTracking: {
     switches: 'always',
-    fields: ['io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionCondition.observedGeneration', 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionStatus.observedGeneration']
+    fields: [
+      'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionCondition.observedGeneration',
+      'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionStatus.observedGeneration'
+    ]
+  },
+  CSIServiceAccountTokenSecrets: { switches: 'off', fields: ['storage.v1.CSIDriverSpec.serviceAccountTokenInSecrets'] },
+  CSIVolumeHealth: {
+    fields: ['core.v1.PersistentVolumeClaimStatus.healthStatus', 'core.v1.PodStatus.volumeHealth', 'storage.v1.CSINodeStatus.storageHealth']
   },
   ClearingNominatedNodeNameAfterBinding: { switches: 'off' },
   ClusterTrustBundle: { switches: 'off' },
@@ -120,6 +127,7 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   DRAPartitionableDevicesType: { fields: ['resource.v1.ResourceSliceSpec.partitionTypeAttribute'] },
   DRAResourceClaimGranularStatusAuthorization: { switches: 'off' },
   DeploymentReplicaSetTerminatingReplicas: {
+    switches: 'off',
     fields: ['apps.v1.DeploymentStatus.terminatingReplicas', 'apps.v1.ReplicaSetStatus.terminatingReplicas']
   },
   EmptyDirVolumeMode: { fields: ['core.v1.EmptyDirVolumeSource.mode'] },
@@ -129,6 +137,7 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   GenericWorkload: { fields: ['core.v1.PodSpec.schedulingGroup', 'core.v1.PodSpec.workloadRef'] },
   H2CContainerProbe: { fields: ['core.v1.HTTPGetAction.protocol'] },
   HPAConfigurableTolerance: { switches: 'always', fields: ['autoscaling.v2.HPAScalingRules.tolerance'] },
+  HPAGeneration: { switches: 'off' },
   HPAScaleToZero: { switches: 'always' },
   HostnameOverride: { switches: 'always', fields: ['core.v1.PodSpec.hostnameOverride'] },
   ImageVolume: { switches: 'always' },
@@ -145,24 +154,33 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   ManifestBasedAdmissionControlConfig: { switches: 'off' },
   MaxUnavailableStatefulSet: { switches: 'always', fields: ['apps.v1.RollingUpdateStatefulSetStrategy.maxUnavailable'] },
   MutableCSINodeAllocatableCount: {
+    switches: 'off',
     fields: ['storage.v1.CSIDriverSpec.nodeAllocatableUpdatePeriodSeconds', 'storage.v1.VolumeError.errorCode']
   },
+  MutablePodResourcesForSuspendedJobs: { switches: 'off' },
+  MutableSchedulingDirectivesForSuspendedJobs: { switches: 'off' },
   MutatingAdmissionPolicy: { switches: 'always', version: 'admissionregistration.k8s.io/v1beta1' },
+  NodeControllerLeaseCircuitBreaker: { switches: 'off' },
   NodeDeclaredFeatures: { fields: ['core.v1.NodeStatus.declaredFeatures'] },
   NominatedNodeNameForExpectation: { switches: 'off' },
+  PersistentVolumeClaimUnusedSinceTime: { switches: 'off' },
   PodCertificateRequest: { switches: 'off', fields: ['core.v1.VolumeProjection.podCertificate'] },
   PodLevelResources: { switches: 'always', fields: ['core.v1.PodSpec.resources'] },
   PodLevelResourcesFixDefaulting: { switches: 'off' },
   PodLevelResourcesFixKubeletQOSClass: { switches: 'off' },
   PodTopologyLabelsAdmission: { switches: 'always' },
   ReduceDefaultCrashLoopBackOffDecay: { switches: 'always' },
+  RelaxedServiceNameValidation: { switches: 'off' },
   ResourceHealthStatus: { switches: 'off', fields: ['core.v1.ContainerStatus.allocatedResourcesStatus'] },
   ResourceHealthStatusMessage: { switches: 'off', fields: ['core.v1.ResourceHealth.message'] },
   RestartAllContainersOnContainerExits: { switches: 'off' },
+  SELinuxMount: { switches: 'off' },
+  ServiceCIDRStatusFieldWiping: { switches: 'off' },
   StorageCapacityScoring: { switches: 'off' },
   StorageVersionMigrator: { switches: 'off' },
   VolumeBindMountOptions: { fields: ['core.v1.VolumeMount.bindMountOptions'] },
-  VolumeLimitScaling: { switches: 'off', fields: ['storage.v1.CSIDriverSpec.preventPodSchedulingIfMissing'] }
+  VolumeLimitScaling: { switches: 'off', fields: ['storage.v1.CSIDriverSpec.preventPodSchedulingIfMissing'] },
+  WorkloadWithJob: { fields: ['batch.v1.JobSpec.scheduling'] }
 }
 
 /** What a cluster has or lacks. A version stands for itself and all later ones: rows of tables name it, but behaviour does not. */

@@ -4,6 +4,7 @@ import type { Gates } from '../gates/index.js'
 import type { KindNames } from '../names/index.js'
 import type { ApiObject } from '../object/index.js'
 import type { Kind, Part } from './kind.js'
+import { withTaggedRules } from './tagged-rules.js'
 
 export function withGates(defined: Kind, gates: Gates): Kind {
   const kind = { ...defined, ...defined.varies?.(gates) }
@@ -21,6 +22,7 @@ export function withGates(defined: Kind, gates: Gates): Kind {
     validateUpdate: (object, old) => kind.validateUpdate(object, old, gates),
     validateStatusUpdate: (object, old) => kind.validateStatusUpdate(object, old, gates),
     cells: (object, nowMs) => kind.cells(object, nowMs, gates),
+    ...(gates.has('TaggedRulesEnforced') && { reported: errors => withTaggedRules(kind.kind, errors) }),
     ...(validateNew && { validateNew: object => validateNew(object, gates) }),
     ...(warnings && { warnings: (object, old) => warnings(object, old, gates) }),
     ...(sentWarnings && { sentWarnings: object => sentWarnings(object, gates) }),

@@ -50,6 +50,8 @@ export interface Kind<T extends ApiObject = ApiObject> {
   defaults(object: T, gates?: Gates): void
   /** Fills in the defaults that are the current time. Run after `defaults`, and again before validation, then with `old` for an update. */
   stamp?(object: T, nowMs: number, old?: T): void
+  /** Fills in the defaults that an object stored by an earlier version lacks, before a write, so that they do not count as a change. */
+  storedDefaults?(object: T): void
   /** Resets what a client may not set at creation (status, for most). Metadata is `beforeCreate`'s. */
   prepareForCreate(object: T, gates?: Gates): void
   /** Carries over from `old` what an update of the main resource may not change (status, for most). */
@@ -65,6 +67,8 @@ export interface Kind<T extends ApiObject = ApiObject> {
   /** Faults of a change: what may not change, or not so. */
   validateUpdate(object: T, old: T, gates?: Gates): readonly FieldError[]
   validateStatusUpdate(object: T, old: T, gates?: Gates): readonly FieldError[]
+  /** Returns all errors of a create or update in their final order and wording. */
+  reported?(errors: FieldError[]): FieldError[]
   /** What an applier does not come to own, since a request of that subresource cannot write it (upstream's GetResetFields). Absent: the spec. */
   readonly statusResets?: FieldSet
   /** The same of a request of the object itself. Absent: the status. */
@@ -95,6 +99,8 @@ export interface Kind<T extends ApiObject = ApiObject> {
   readonly columns: readonly TableColumn[]
   /** One cell a column, as kubectl get prints them. `nowMs`: the cluster's clock, Unix milliseconds. */
   cells(object: T, nowMs: number, gates?: Gates): TableCell[]
+  /** Replaces `cells` in a list whose rows depend on each other. */
+  cellsAmong?(objects: readonly T[]): (object: ApiObject, nowMs: number) => TableCell[]
 
   /**
    * Graceful deletion: the seconds to wait, given what the DeleteOptions asked for. 0 deletes at once. Absent: always at once.

@@ -21,6 +21,7 @@ import {
 import type { Scale } from './autoscaling/scale.js'
 import { negativeFault } from './faults.js'
 import type { Kind, Part } from './kind.js'
+import { isStrictCidrFault } from './validation.js'
 
 export interface Creation {
   readonly namespace: string // Of the request; '' for cluster-scoped kinds.
@@ -50,7 +51,7 @@ export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, crea
     ...(kind.validateNew?.(object) ?? [])
   ]
   // Kinds that take any name are told last that it must fit a path.
-  return faults.length > 0 ? faults : validateNames(meta, pathSegmentFaults)
+  return faults.length > 0 ? (kind.reported?.(faults) ?? faults) : validateNames(meta, pathSegmentFaults)
 }
 
 const setByServer = ['creationTimestamp', 'deletionGracePeriodSeconds', 'deletionTimestamp', 'selfLink', 'uid'] as const
@@ -77,21 +78,25 @@ export function beforeUpdate<T extends ApiObject>(kind: Kind<T>, object: T, stor
   kind.prepareForUpdate(object, stored)
   const old = comparable(stored, object)
   bumpGeneration(kind, object, old)
-  return [
+  const faults = [
     ...validateMetadataUpdate(object.metadata, old.metadata, kind.gates),
     ...validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers),
     ...newFaults(kind, object, stored, gates),
     ...kind.validateUpdate(object, old)
   ]
+  return kind.reported?.(faults) ?? faults
 }
 
 /** What is wrong with the object and was not before: rules grow stricter, and what they find stored must still be changed and deleted. */
 function newFaults<T extends ApiObject>(kind: Kind<T>, object: T, old: T, gates: Gates | undefined): readonly FieldError[] {
   const faults = kind.validate(object, gates)
   if (faults.length === 0) return faults
-  const before = new Set(kind.validate(old, gates).map(field.fieldErrorText))
-  return faults.filter(fault => !before.has(field.fieldErrorText(fault)))
+  const before = new Set(kind.validate(old, gates).map(identityOf))
+  return faults.filter(fault => !before.has(identityOf(fault)))
 }
+
+/** A CIDR that was stored before validation became strict may move to another place in its object. */
+const identityOf = (fault: FieldError): string => (isStrictCidrFault(fault) ? fault.message : field.fieldErrorText(fault))
 
 const standardFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion']
 const noFaults: readonly FieldError[] = []
@@ -175,10 +180,12 @@ export function toScale<T extends ApiObject>(kind: Kind<T>, object: T): Scale | 
   }
 }
 
-export function validateScale({ metadata, spec: { replicas = 0 } = {} }: Scale): FieldError[] {
+export function validateScale({ metadata, spec: { replicas = 0 } = {} }: Scale, gates: Gates): FieldError[] {
+  const ofSpec = replicas < 0 ? [field.invalid('spec.replicas', replicas, negativeFault)] : []
+  if (gates.has('ScaleMetadataUnchecked')) return ofSpec
   return [
     ...validateMetadata(metadata, { namespaced: true, nameFaults: subdomainName }),
     ...validateFinalizers({}, metadata.finalizers, undefined),
-    ...(replicas < 0 ? [field.invalid('spec.replicas', replicas, negativeFault)] : [])
+    ...ofSpec
   ]
 }

@@ -1,6 +1,7 @@
 // Validation: the checks several kinds share, in upstream's words (pkg/apis/core/validation).
 //
-// Addresses are checked as upstream does with its gate StrictIPCIDRValidation: a leading zero means octal to some and nothing to others.
+// In every version, addresses are checked as upstream does with its gate StrictIPCIDRValidation: a leading zero means octal to some
+// and nothing to others. CIDRs follow the gate.
 
 import { familyOf, formatIp, type Ip, isFour, isSame, parseCidr, parseIp, scopeOf } from '../../runtime/std/index.js'
 import {
@@ -95,7 +96,10 @@ export const canonicalIP = (text: string): string => formatIp(ipOf(text) as Ip, 
 export function checkIP(faults: Faults, name: string, address = ''): void {
   if (isIPv4(address)) return
   if (isIPv6(address)) {
-    if (mappedForm.test(address) && address.includes('.')) faults.invalid(name, address, 'must not be an IPv4-mapped IPv6 address')
+    const isMapped = faults.gates.has('StrictIPCIDRValidation')
+      ? isFour(ipOf(address) as Ip)
+      : mappedForm.test(address) && address.includes('.')
+    if (isMapped) faults.invalid(name, address, 'must not be an IPv4-mapped IPv6 address')
     return
   }
   const parts = fourParts.test(address) ? address.split('.') : []
@@ -126,17 +130,29 @@ export function checkOrdinaryIP(faults: Faults, name: string, address = ''): voi
 }
 
 export function checkCidr(faults: Faults, name: string, range: string): void {
-  if (!isCidr(range)) faults.invalid(name, range, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')
+  const cidr = parseCidr(range)
+  if (cidr === undefined) return faults.invalid(name, range, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')
+  if (!faults.gates.has('StrictIPCIDRValidation')) return
+  if (/[./]0\d|\b0\d+\./.test(range)) faults.invalid(name, range, strictFaults.zeros)
+  else if (range.includes(':') && isFour(cidr.address)) faults.invalid(name, range, strictFaults.mapped)
+  else if (!isSame(cidr.first, cidr.address)) faults.invalid(name, range, strictFaults.hostBits)
 }
+
+const strictFaults = {
+  zeros: 'must not have leading 0s in IP or prefix length',
+  mapped: 'must not have an IPv4-mapped IPv6 address',
+  hostBits: 'must not have bits set beyond the prefix length'
+}
+
+export const isStrictCidrFault = ({ message }: FieldError): boolean => Object.values(strictFaults).some(text => message.endsWith(text))
 
 /** The same of a newer field, which takes a range in one form only. */
 export function checkStrictCidr(faults: Faults, name: string, range: string): void {
   const cidr = parseCidr(range)
   if (cidr === undefined) return checkCidr(faults, name, range)
   const canonical = `${formatIp(cidr.first, cidr.family)}/${cidr.size}`
-  if (cidr.family === 'IPv4' && !isIPv4(range.slice(0, range.indexOf('/'))))
-    faults.invalid(name, range, 'must not have leading 0s in IP or prefix length')
-  else if (!isSame(cidr.first, cidr.address)) faults.invalid(name, range, 'must not have bits set beyond the prefix length')
+  if (cidr.family === 'IPv4' && !isIPv4(range.slice(0, range.indexOf('/')))) faults.invalid(name, range, strictFaults.zeros)
+  else if (!isSame(cidr.first, cidr.address)) faults.invalid(name, range, strictFaults.hostBits)
   else if (canonical !== range) faults.invalid(name, range, `must be in canonical form (${JSON.stringify(canonical)})`)
 }
 

@@ -2,6 +2,7 @@
 // (pkg/api/*/warnings.go).
 
 import { formatIp, isFour, isSame, parseCidr } from '../../runtime/std/index.js'
+import type { Gates } from '../gates/index.js'
 import { field } from '../object/index.js'
 import { canonicalIP, isIPv6 } from './validation.js'
 import { Walk } from './walk.js'
@@ -35,12 +36,12 @@ export class Warnings extends Walk {
     this.each(name, addresses, warnOfAddress)
   }
 
-  ranges(name: string, ranges: readonly string[] | undefined): void {
-    this.each(name, ranges, warnOfRange)
+  ranges(name: string, ranges: readonly string[] | undefined, gates?: Gates): void {
+    this.each(name, ranges, (_warnings, range) => this.range('', range, gates))
   }
 
   /** The same of a range. One whose address has bits beyond its prefix may be meant as the range or as the address. */
-  range(name: string, text: string): void {
+  range(name: string, text: string, gates?: Gates): void {
     const cidr = parseCidr(text)
     if (cidr === undefined) return
     // As upstream reads it, an IPv4 range in the form of IPv6 is one of IPv4.
@@ -54,12 +55,12 @@ export class Warnings extends Walk {
       this.tell(name, `IPv6 CIDR value ${quote(text)} should be in RFC 5952 canonical format (${quote(range)})`)
     }
     if (isStandard) return
-    this.tell(name, `non-standard CIDR value ${quote(text)} will be considered invalid in a future Kubernetes release: use ${quote(range)}`)
+    const verdict = gates?.has('NonStandardCIDRCalledInvalid') ? 'is invalid' : 'will be considered invalid in a future Kubernetes release'
+    this.tell(name, `non-standard CIDR value ${quote(text)} ${verdict}: use ${quote(range)}`)
   }
 }
 
 const warnOfAddress = (warnings: Warnings, address: string): void => warnings.address('', address)
-const warnOfRange = (warnings: Warnings, range: string): void => warnings.range('', range)
 
 /** Of the status of a Service or an Ingress. */
 export function balancerWarnings({ status }: { status?: { loadBalancer?: { ingress?: readonly { ip?: string }[] } } }): readonly string[] {

@@ -139,7 +139,13 @@ PersistentVolumeSpec:
   - { csi: null, storageos: {} }
   - { csi: null, vsphereVolume: {} }
 VolumeNodeAffinity: [{ required: {} }]
-CSIDriverSpec: [{}, { fsGroupPolicy: File }, { volumeLifecycleModes: [Ephemeral] }]
+CSIDriverSpec:
+  - {}
+  - fsGroupPolicy: File
+  - volumeLifecycleModes: [Ephemeral]
+  - nodeAllocatableUpdatePeriodSeconds: 10
+  - tokenRequests: [{}]
+  - { serviceAccountTokenInSecrets: true, tokenRequests: [{}] }
 storage.v1.TokenRequest: [{}, { expirationSeconds: 600 }]
 TopologySelectorTerm: [{ matchLabelExpressions: [{}] }]
 VolumeAttachmentSource: [{ persistentVolumeName: a }, { persistentVolumeName: null, inlineVolumeSpec: { capacity: null } }]

@@ -9,7 +9,7 @@ import type { Send } from '../context/loopback.js'
 import { entriesOf } from '../storage/lookup.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
-import { type BootstrapContext, firstRange } from './bootstrap.js'
+import { type BootstrapContext, firstRange, markRangeReady, rangesPath } from './bootstrap.js'
 
 /** Where earlier releases kept a key for each address and port that was taken. */
 const formerPrefixes = ['/registry/ranges/serviceips/', '/registry/ranges/servicenodeports/']
@@ -32,8 +32,6 @@ export function* repairAddresses(context: BootstrapContext, send: Send): Flow<vo
   yield* store.txn({ compares: [], success: former, failure: [] }, ctx.nowMs + freshTimeoutMs, true)
 }
 
-const rangesPath = '/apis/networking.k8s.io/v1/servicecidrs'
-
 /** Ranges cannot be changed: another takes its name. */
 function* renewRange(context: BootstrapContext, send: Send): Flow<void> {
   const { serviceCidrs } = context
@@ -44,4 +42,5 @@ function* renewRange(context: BootstrapContext, send: Send): Flow<void> {
   yield* send('PUT', `${rangesPath}/${firstServiceRange}`, { ...range, metadata })
   yield* send('DELETE', `${rangesPath}/${firstServiceRange}`, {})
   yield* send('POST', rangesPath, firstRange(serviceCidrs, context.ctx.clusterMs, context.isPlain))
+  yield* markRangeReady(context, send, context.ctx.clusterMs)
 }

@@ -3,12 +3,13 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
-import { standardStorageClass, systemPriorityClasses } from '../../kinds/index.js'
+import { type ServiceCIDR, serviceCIDRKind, standardStorageClass, systemPriorityClasses } from '../../kinds/index.js'
 import { firstServiceRange, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
 import { formatTime } from '../../object/index.js'
 import { addressAt, parseCidr } from '../admission/services/cidr.js'
 import type { NameServer } from '../context/context.js'
 import type { Send } from '../context/loopback.js'
+import { cachedEntry } from '../storage/lookup.js'
 import type { Storage } from '../storage/storage.js'
 import type { ClientTrust } from './authentication-info.js'
 import { ensureClusterDns } from './cluster-dns.js'
@@ -44,7 +45,8 @@ export interface Surroundings {
   readonly runtimeClasses?: readonly string[] | undefined
 }
 
-export function* bootstrap({ serviceCidrs, isPlain, isShared }: BootstrapContext, send: Send, around: Surroundings): Flow<void> {
+export function* bootstrap(context: BootstrapContext, send: Send, around: Surroundings): Flow<void> {
+  const { serviceCidrs, isPlain, isShared } = context
   const [serviceCidr = ''] = serviceCidrs
   const { nowMs, endpoint, advertised = endpoint.address, rootCaPem, nameServers, hasNodes, member } = around
   for (const name of systemNamespaces)
@@ -59,7 +61,9 @@ export function* bootstrap({ serviceCidrs, isPlain, isShared }: BootstrapContext
     const object = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: handler }, handler }
     yield* ensure(send, 'POST', '/apis/node.k8s.io/v1/runtimeclasses', object)
   }
-  yield* ensure(send, 'POST', '/apis/networking.k8s.io/v1/servicecidrs', firstRange(serviceCidrs, nowMs, isPlain))
+  yield* ensure(send, 'POST', rangesPath, firstRange(serviceCidrs, nowMs, isPlain))
+  const range = cachedEntry(context, serviceCIDRKind, firstServiceRange)?.object() as ServiceCIDR | undefined
+  if (range?.status?.conditions === undefined) yield* markRangeReady(context, send, nowMs)
   const labels = { component: 'apiserver', provider: 'kubernetes' }
   const clusterIP = addressAt(parseCidr(serviceCidr), 1)
   yield* ensure(send, 'POST', '/api/v1/namespaces/default/services', {
@@ -103,6 +107,14 @@ function clusterInfo({ address, port }: Surroundings['endpoint'], rootCaPem: str
   ]
   const metadata = { name: 'cluster-info', namespace: 'kube-public' }
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { kubeconfig: kubeconfig.join('\n') } }
+}
+
+export const rangesPath = '/apis/networking.k8s.io/v1/servicecidrs'
+
+/** Writes the status of the first range, where creating it has dropped that. */
+export function* markRangeReady({ gates, serviceCidrs, isPlain }: BootstrapContext, send: Send, nowMs: number): Flow<void> {
+  if (gates.has('ServiceCIDRStatusFieldWiping'))
+    yield* send('PUT', `${rangesPath}/${firstServiceRange}/status`, firstRange(serviceCidrs, nowMs, isPlain))
 }
 
 /** Where addresses of services are from. It is made as its controller would leave it, who then need not start; a plain server has no controller. */

@@ -79,6 +79,7 @@ const accounts: Readonly<Record<string, string>> = {
   'service-cidr-controller': 'service-cidrs-controller',
   'bootstrap-signer-controller': 'bootstrap-signer',
   'token-cleaner-controller': 'token-cleaner',
+  'unused-claim-controller': 'pvc-protection-controller',
   'storage-protection-controller': 'pvc-protection-controller'
 }
 

@@ -166,7 +166,8 @@ export class Presentation {
         return { head, member: 'items', entries, value: entry => partialMetadata(this.#object(entry), metaVersion) }
       }
       case 'table': {
-        const source = this.#source()
+        const cells = kind.cellsAmong?.(entries.map(entry => this.#object(entry)))
+        const source = cells === undefined ? this.#source() : { columns: kind.columns, cells }
         const head = { kind: 'Table', apiVersion: metaVersion, metadata, columnDefinitions: source.columns }
         return { head, member: 'rows', entries, value: entry => tableRow(source, this.#object(entry), include, nowMs, metaVersion) }
       }

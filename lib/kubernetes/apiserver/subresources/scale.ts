@@ -83,7 +83,7 @@ function* changeScale(registry: Registry, call: Call, options: string, wantedOf:
     yield* registry.admission.admit(ofScale)
     const replicas = asked.spec?.replicas ?? 0
     // A custom object is checked by its own rules.
-    const faults = resource.kind.schema === undefined ? validateScale(asked) : []
+    const faults = resource.kind.schema === undefined ? validateScale(asked, registry.gates) : []
     if (faults.length > 0) throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, target.name, faults)
     const stale = resource.kind.schema === undefined && preconditionFault(found, asked.metadata.uid || undefined, undefined)
     if (stale) throw errors.conflict({ ...resource.groupResource, resource: `${resource.kind.plural}/scale` }, target.name, stale)

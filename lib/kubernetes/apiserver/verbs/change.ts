@@ -60,7 +60,7 @@ export function* change(
     yield* prepare(registry, resource, [entry])
     let decision: Decision
     try {
-      decision = yield* decide({ object: entryAs(resource, entry), revision: entry.revision, dryRun })
+      decision = yield* decide({ object: currentOf(call, entry), revision: entry.revision, dryRun })
     } catch (error) {
       if (confirmed || !(error instanceof StatusError)) throw error
       const now: Entry | undefined = yield* readEntry(registry, call, key)
@@ -97,6 +97,12 @@ export function* change(
     confirmed = true
   }
   throw errors.conflict(resource.groupResource, call.target.name)
+}
+
+function currentOf({ resource }: Call, entry: Entry): ApiObject {
+  const object = entryAs(resource, entry)
+  resource.kind.storedDefaults?.(object)
+  return object
 }
 
 /** The entry that an `object` in these bytes makes at a revision; without them, the `old` one. Each is a copy, so it is made only if needed. */

@@ -166,6 +166,7 @@ const parts = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const
 function validateDeploymentStatus({ status = {} }: Deployment, old: Deployment): readonly FieldError[] {
   const faults = new Faults('status')
   for (const name of counts) faults.nonNegative(name, status[name])
+  faults.nonNegative('terminatingReplicas', status.terminatingReplicas)
   faults.nonNegative('collisionCount', status.collisionCount)
   for (const name of parts) {
     const count = status[name] ?? 0

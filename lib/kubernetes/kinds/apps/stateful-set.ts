@@ -24,7 +24,7 @@ import { warnOfTemplate } from '../core/pod-warnings.js'
 import { defineKind, scaleSubresource, specChanged, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { amountOf, checkAtMostWhole, checkCountOrPercent, checkNotDecremented } from '../validation.js'
+import { amountOf, checkAtMostWhole, checkCountOrPercent, checkNotDecremented, immutable } from '../validation.js'
 import { Warnings } from '../warnings.js'
 import { checkSelectorAndTemplate, containerCells, containerColumns, replicaScale } from './workload-validation.js'
 
@@ -72,6 +72,7 @@ export const statefulSetKind: Kind<StatefulSet> = defineKind<StatefulSet>({
   nameFaults: labelName,
   subresources: [scaleSubresource, statusSubresource('StatefulSet')],
   defaults: defaultStatefulSet,
+  varies: gates => (gates.has('MaxUnavailableStatefulSet') ? { storedDefaults: defaultMaxUnavailable } : {}),
   prepareForCreate: set => {
     set.status = noStatus()
   },
@@ -109,7 +110,7 @@ function defaultStatefulSet(set: StatefulSet, gates: Gates = defaultGates): void
   const { type, rollingUpdate } = spec.updateStrategy
   if (type === 'RollingUpdate' && rollingUpdate !== undefined) {
     rollingUpdate.partition ??= 0
-    if (gates.has('MaxUnavailableStatefulSet')) rollingUpdate.maxUnavailable ??= 1
+    if (gates.has('MaxUnavailableStatefulSet')) defaultMaxUnavailable(set)
   }
   spec.persistentVolumeClaimRetentionPolicy ??= {}
   spec.persistentVolumeClaimRetentionPolicy.whenDeleted ||= 'Retain'
@@ -122,6 +123,11 @@ function defaultStatefulSet(set: StatefulSet, gates: Gates = defaultGates): void
     claim.metadata ??= {}
     defaultClaim(claim)
   }
+}
+
+function defaultMaxUnavailable({ spec }: StatefulSet): void {
+  const { rollingUpdate } = spec.updateStrategy ?? {}
+  if (rollingUpdate !== undefined) rollingUpdate.maxUnavailable ??= 1
 }
 
 // Validation --------------------------------------------------------------------------------------
@@ -197,19 +203,11 @@ function validateNewStatefulSet({ spec }: StatefulSet): readonly FieldError[] {
   return faults.errors
 }
 
-const changeable: ReadonlySet<string> = new Set([
-  'minReadySeconds',
-  'ordinals',
-  'persistentVolumeClaimRetentionPolicy',
-  'replicas',
-  'revisionHistoryLimit',
-  'template',
-  'updateStrategy'
-])
+const fixed = ['selector', 'volumeClaimTemplates', 'serviceName', 'podManagementPolicy'] as const
 
-function validateStatefulSetUpdate({ spec }: StatefulSet, { spec: old }: StatefulSet): readonly FieldError[] {
-  const fields = new Set([...Object.keys(spec), ...Object.keys(old)]) as ReadonlySet<keyof StatefulSetSpec>
-  if ([...fields].every(name => changeable.has(name) || semanticEqual(spec[name], old[name]))) return []
+function validateStatefulSetUpdate({ spec }: StatefulSet, { spec: old }: StatefulSet, gates?: Gates): readonly FieldError[] {
+  if (gates?.has('ImmutableStatefulSetFields')) return fixed.flatMap(name => immutable(`spec.${name}`, spec[name], old[name]))
+  if (fixed.every(name => semanticEqual(spec[name], old[name]))) return []
   const faults = new Faults()
   const detail =
     "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden"

@@ -80,14 +80,17 @@ export const replicaScale: ScaleMapping<Scalable> = {
 const partsOfReplicas = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const
 
 interface Replicated extends ApiObject {
-  status?: { replicas: number; observedGeneration?: number } & { [name in (typeof partsOfReplicas)[number]]?: number }
+  status?: { replicas: number; observedGeneration?: number; terminatingReplicas?: number } & {
+    [name in (typeof partsOfReplicas)[number]]?: number
+  }
 }
 
 /** Of ReplicaSets and ReplicationControllers: no part of the pods is more than all of them. */
 export function validateReplicaStatus({ status = { replicas: 0 } }: Replicated): readonly FieldError[] {
   const faults = new Faults('status')
   const { replicas = 0, readyReplicas = 0, availableReplicas = 0 } = status
-  for (const name of ['replicas', ...partsOfReplicas, 'observedGeneration'] as const) faults.nonNegative(name, status[name])
+  for (const name of ['replicas', ...partsOfReplicas, 'observedGeneration', 'terminatingReplicas'] as const)
+    faults.nonNegative(name, status[name])
   for (const name of partsOfReplicas) {
     const count = status[name] ?? 0
     if (count > replicas) faults.invalid(name, count, 'cannot be greater than status.replicas')

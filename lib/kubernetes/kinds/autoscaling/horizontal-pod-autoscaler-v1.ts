@@ -4,7 +4,7 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, replaceMembers, setOwn } from '../../object/index.js'
-import { defineKind, keepAllButStatus, keepStatus, statusSubresource } from '../definition.js'
+import { defineKind, keepAllButStatus, keepStatus, specChanged, statusSubresource } from '../definition.js'
 import type { Kind } from '../kind.js'
 import {
   type HorizontalPodAutoscaler,
@@ -46,6 +46,7 @@ export const horizontalPodAutoscalerV1Kind: Kind<HorizontalPodAutoscalerV1> = de
   prepareForCreate: autoscaler => inVersion2(autoscaler, horizontalPodAutoscalerKind.prepareForCreate),
   prepareForUpdate: (autoscaler, old) => inVersion2(autoscaler, made => keepStatus(made, toVersion2(old))),
   prepareForStatusUpdate: (autoscaler, old) => inVersion2(autoscaler, made => keepAllButStatus(made, toVersion2(old))),
+  varies: gates => (gates.has('HPAGeneration') ? { generationChanged: (made, old) => specChanged(toVersion2(made), toVersion2(old)) } : {}),
   validate: (autoscaler, gates) => horizontalPodAutoscalerKind.validate(toVersion2(autoscaler), gates),
   validateStatusUpdate: (autoscaler, old) => horizontalPodAutoscalerKind.validateStatusUpdate(toVersion2(autoscaler), toVersion2(old)),
   columns: horizontalPodAutoscalerKind.columns,

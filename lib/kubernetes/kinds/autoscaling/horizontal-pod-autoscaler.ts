@@ -12,7 +12,7 @@ import {
   type LabelSelector,
   nameColumn
 } from '../../object/index.js'
-import { defineKind, keepStatus, statusSubresource } from '../definition.js'
+import { defineKind, keepStatus, specChanged, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkBehavior, checkMetrics, checkScaled } from './autoscaler-rules.js'
@@ -92,9 +92,11 @@ export const horizontalPodAutoscalerKind: Kind<HorizontalPodAutoscaler> = define
     autoscaler.status = { desiredReplicas: 0 }
   },
   prepareForUpdate: keepStatus,
+  varies: gates => (gates.has('HPAGeneration') ? { generationChanged: specChanged } : {}),
   validate: validateAutoscaler,
   validateStatusUpdate: ({ status }) => {
     const faults = new Faults('status')
+    faults.each('conditions', status?.conditions, (_faults, one) => faults.nonNegative('observedGeneration', one.observedGeneration))
     faults.nonNegative('currentReplicas', status?.currentReplicas)
     faults.nonNegative('desiredReplicas', status?.desiredReplicas)
     return faults.errors
@@ -153,7 +155,11 @@ function validateAutoscaler({ spec }: HorizontalPodAutoscaler, gates?: Gates): r
   const { minReplicas, maxReplicas = 0 } = spec
   if (minReplicas !== undefined && minReplicas < least)
     faults.invalid('minReplicas', minReplicas, `must be greater than or equal to ${least}`)
-  if (maxReplicas < 1) faults.invalid('maxReplicas', maxReplicas, 'must be greater than 0')
+  if (maxReplicas < 1) {
+    if (!faults.gates.has('EmptyValuesRequired')) faults.invalid('maxReplicas', maxReplicas, 'must be greater than 0')
+    else if (maxReplicas === 0) faults.required('maxReplicas', 'must be set and greater than 0')
+    else faults.invalid('maxReplicas', maxReplicas, 'must be greater than or equal to 1')
+  }
   if (minReplicas !== undefined && maxReplicas < minReplicas) {
     faults.invalid('maxReplicas', maxReplicas, 'must be greater than or equal to `minReplicas`')
   }

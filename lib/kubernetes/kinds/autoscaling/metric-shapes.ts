@@ -28,7 +28,9 @@ export const shapes = {
   metrics: metricsWith('target'),
   current: metricsWith('current'),
   behavior: { scaleDown: rules, scaleUp: rules },
-  conditions: [{ type: 'string', status: 'string', lastTransitionTime: 'string', reason: 'string', message: 'string' }]
+  conditions: [
+    { type: 'string', status: 'string', lastTransitionTime: 'string', reason: 'string', message: 'string', observedGeneration: 'number' }
+  ]
 } satisfies Readonly<Record<string, Shape>>
 
 /** The value of a text if it has that form. What a client wrote there may be anything: what does not fit is as if it were not there. */

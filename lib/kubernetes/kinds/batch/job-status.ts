@@ -2,13 +2,14 @@
 //
 // A rule holds when what it is about changes, so that what was stored before it does not refuse other changes.
 
+import type { Gates } from '../../gates/index.js'
 import { type FieldError, findCondition, immutableFault, isConditionTrue, parseTime, semanticEqual } from '../../object/index.js'
 import { Faults } from '../faults.js'
 import { commonIndex, parseIndexes } from './indexes.js'
 import type { Job, JobStatus } from './job.js'
 
-export function validateJobStatus(job: Job, old: Job): readonly FieldError[] {
-  const faults = new Faults('status')
+export function validateJobStatus(job: Job, old: Job, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('status', gates)
   const [status, before] = [job.status ?? {}, old.status ?? {}]
   for (const name of ['active', 'succeeded', 'failed', 'ready', 'terminating'] as const) faults.nonNegative(name, status[name])
   checkUncounted(faults, status)
@@ -152,7 +153,8 @@ function checkTransitions(faults: Faults, change: Change): void {
   // The time of a Job that is resumed begins anew.
   const resumes = isConditionTrue(before.conditions, 'Suspended') && findCondition(status.conditions, 'Suspended')?.status === 'False'
   if (before.startTime !== undefined && msOf(before.startTime) !== msOf(start) && job.spec.suspend !== true && !resumes) {
-    faults.required('startTime', 'startTime cannot be removed for unsuspended job')
+    if (faults.gates.has('ImmutableJobStartTime')) faults.invalid('startTime', start, 'field is immutable for unsuspended job once set')
+    else faults.required('startTime', 'startTime cannot be removed for unsuspended job')
   }
   if (was('SuccessCriteriaMet') && !is('SuccessCriteriaMet')) {
     faults.wrong('conditions', 'cannot disable the SuccessCriteriaMet=True condition')

@@ -14,12 +14,14 @@ import {
   type FieldError,
   formatLabelSelector,
   humanDuration,
+  immutableFault,
   isConditionTrue,
   type LabelSelector,
   matchesLabels,
   nameColumn,
   parseTime,
   selectorOf,
+  semanticEqual,
   wideColumn
 } from '../../object/index.js'
 import { containerCells, containerColumns } from '../apps/workload-validation.js'
@@ -190,7 +192,8 @@ function generateSelector({ metadata, spec }: Job): void {
 function validateJob(job: Job, gates?: Gates): readonly FieldError[] {
   const faults = new Faults('', gates)
   const { metadata, spec } = job
-  if (spec.manualSelector !== true && spec.selector !== undefined) checkGenerated(faults, job)
+  const isExempt = metadata.resourceVersion !== undefined && faults.gates.has('JobSelectorCheckedOnlyOnCreate')
+  if (spec.manualSelector !== true && spec.selector !== undefined && !isExempt) checkGenerated(faults, job)
   faults.within('spec', spec, checkJobSpec)
   if (spec.selector === undefined) faults.required('spec.selector')
   const before = faults.errors.length
@@ -218,22 +221,37 @@ function checkGenerated(faults: Faults, { metadata, spec }: Job): void {
   if (!matchesLabels(selectorOf(spec.selector), wanted)) faults.invalid('spec.selector', spec.selector, '`selector` not auto-generated')
 }
 
-function validateJobUpdate({ spec }: Job, { spec: old, status }: Job): readonly FieldError[] {
-  const faults = new Faults('spec')
+function validateJobUpdate({ spec }: Job, { spec: old, status }: Job, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('spec', gates)
   if (spec.completionMode !== indexed) checkImmutable(faults, 'completions', spec.completions, old.completions)
   else if (spec.completions !== undefined && spec.completions !== old.completions && spec.completions !== spec.parallelism) {
     faults.invalid('completions', spec.completions, 'can only be modified in tandem with spec.parallelism')
   }
   checkImmutable(faults, 'selector', spec.selector, old.selector)
-  const isWaiting = old.suspend === true && status?.startTime === undefined
-  checkImmutable(faults, 'template', spec.template, isWaiting ? withScheduling(old.template, spec.template) : old.template)
+  if (old.suspend === true) checkSuspendedTemplate(faults, spec.template, old.template, status ?? {})
+  else checkImmutable(faults, 'template', spec.template, old.template)
   for (const name of ['completionMode', 'podFailurePolicy', 'backoffLimitPerIndex', 'managedBy', 'successPolicy'] as const) {
     checkImmutable(faults, name, spec[name], old[name])
   }
   return faults.errors
 }
 
-/** Where pods of a Job run may still change while it is suspended and has never started: queues decide that late. */
+/** Where the pods of a suspended Job run, and what they request, may change while it has none: queues decide that late. */
+function checkSuspendedTemplate(faults: Faults, template: PodTemplateSpec, old: PodTemplateSpec, status: JobStatus): void {
+  const isNew = status.startTime === undefined
+  const isIdle = (isNew || isConditionTrue(status.conditions, 'Suspended')) && !status.active
+  const mayMove = faults.gates.has('MutableSchedulingDirectivesForSuspendedJobs') ? isIdle : isNew
+  const allowed = mayMove ? withScheduling(old, template) : old
+  if (!isIdle || !faults.gates.has('MutablePodResourcesForSuspendedJobs')) checkImmutable(faults, 'template', template, allowed)
+  else if (!semanticEqual(withoutResources(template), withoutResources(allowed)))
+    faults.invalid('template.spec', template.spec, immutableFault)
+}
+
+function withoutResources({ spec }: PodTemplateSpec): object {
+  const [containers, initContainers] = [spec.containers, spec.initContainers].map(list => list?.map(({ resources: _, ...rest }) => rest))
+  return { ...spec, containers, initContainers }
+}
+
 function withScheduling(old: PodTemplateSpec, template: PodTemplateSpec): PodTemplateSpec {
   const merged = cloneJson(old)
   const { spec, metadata = {} } = template

@@ -1,6 +1,7 @@
 // Endpoints: the addresses behind a Service, all in one object; EndpointSlices have replaced it.
 
 import { joinHostPort } from '../../../runtime/std/index.js'
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -71,8 +72,8 @@ export function formatEndpoints(endpoints: Endpoints): string {
   return pairs.length > shownMax ? `${shown} + ${pairs.length - shownMax} more...` : shown
 }
 
-function validateEndpoints(endpoints: Endpoints): readonly FieldError[] {
-  const faults = new Faults()
+function validateEndpoints(endpoints: Endpoints, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('', gates)
   faults.each('subsets', endpoints.subsets, checkSubset)
   return faults.errors
 }

@@ -1,5 +1,6 @@
 // PersistentVolume: storage that outlives pods, and may be bound to one claim.
 
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -134,8 +135,8 @@ const optionsAnnotation = 'volume.beta.kubernetes.io/mount-options'
 /** Volumes that are mounted without options of their own (pkg/volume/validation). */
 const withoutOptions = new Set(['hostPath', 'flocker', 'fc', 'flexVolume', 'portworxVolume', 'scaleIO', 'local', 'storageos', 'csi'])
 
-function validateVolume({ metadata, spec }: PersistentVolume): readonly FieldError[] {
-  const faults = new Faults()
+function validateVolume({ metadata, spec }: PersistentVolume, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('', gates)
   faults.within('spec', spec, checkVolumeSpec)
   if (metadata.annotations?.[optionsAnnotation] !== undefined) {
     const takesOptions = sourceNames.some(name => spec[name] !== undefined && !withoutOptions.has(name))

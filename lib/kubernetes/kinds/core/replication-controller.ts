@@ -6,6 +6,7 @@ import {
   type ApiObject,
   age,
   type Condition,
+  dns1123SubdomainFaults,
   type FieldError,
   formatLabelSelector,
   formatSelector,
@@ -16,6 +17,7 @@ import { containerCells, replicaColumns, validateReplicaStatus } from '../apps/w
 import { defineKind, scaleSubresource, specChanged, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
+import { inBytes } from '../tagged-rules.js'
 import { defaultPodTemplate } from './pod-defaults.js'
 import type { PodTemplateSpec } from './pod-spec.js'
 import { checkPodTemplate } from './pod-validation.js'
@@ -46,6 +48,7 @@ export const replicationControllerKind: Kind<ReplicationController> = defineKind
   ...names.replicationControllers,
   orphansDependents: true,
   subresources: [scaleSubresource, statusSubresource('ReplicationController')],
+  varies: gates => (gates.has('ReplicationControllerLongName') ? { nameFaults: longName } : {}),
   defaults: defaultController,
   prepareForCreate: controller => {
     controller.status = { replicas: 0 }
@@ -79,6 +82,9 @@ export const replicationControllerKind: Kind<ReplicationController> = defineKind
     }
   }
 })
+
+/** Only the generated name is checked, not its prefix. */
+const longName = (name: string, isPrefix: boolean): string[] => (isPrefix ? [] : dns1123SubdomainFaults(name).map(inBytes))
 
 /** Labels and the selector are those of the template, where none are given. */
 function defaultController(controller: ReplicationController): void {

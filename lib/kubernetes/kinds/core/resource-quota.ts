@@ -4,7 +4,18 @@
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, canonicalQuantity, column, immutableFault, nameColumn, parseQuantity } from '../../object/index.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  canonicalQuantity,
+  column,
+  compareQuantities,
+  immutableFault,
+  nameColumn,
+  parseQuantity,
+  quantity
+} from '../../object/index.js'
 import { defineKind, statusSubresource } from '../definition.js'
 import { Faults, negativeFault } from '../faults.js'
 import type { Kind } from '../kind.js'
@@ -45,6 +56,7 @@ export const resourceQuotaKind: Kind<ResourceQuota> = defineKind<ResourceQuota>(
     faults.within('scopeSelector', spec.scopeSelector, checkSelector, { spec, limited })
     return faults.errors
   },
+  warnings: ({ spec }, old, gates) => (old === undefined && gates?.has('QuotaRequestAboveLimitWarning') ? limitWarnings(spec) : []),
   validateUpdate: ({ spec }, { spec: old }) => {
     const faults = new Faults('spec')
     const [now, before] = [new Set(spec.scopes), new Set(old.scopes)]
@@ -180,4 +192,13 @@ function checkOperator(faults: Faults, operator: string, values: readonly string
     if (values.length === 0) return
     faults.invalid('values', values, "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector")
   } else faults.invalid('operator', operator, 'not a valid selector operator')
+}
+
+function limitWarnings({ hard = {} }: ResourceQuotaSpec): string[] {
+  return ['cpu', 'memory', 'storage', 'ephemeral-storage'].flatMap(resource => {
+    const name = `requests.${resource}` in hard || resource.endsWith('storage') ? `requests.${resource}` : resource
+    const [request, limit] = [hard[name], hard[`limits.${resource}`]]
+    if (request === undefined || limit === undefined || compareQuantities(quantity(request), quantity(limit)) <= 0) return []
+    return `ResourceQuota ${name} (${request}) should be less than limits.${resource} (${limit})`
+  })
 }

@@ -11,6 +11,11 @@ export interface ServiceAccount extends ApiObject {
   secrets?: ObjectReference[]
 }
 
+const withoutSecrets: Partial<Kind<ServiceAccount>> = {
+  columns: [nameColumn, ageColumn],
+  cells: ({ metadata }, nowMs) => [metadata.name ?? '', age(metadata.creationTimestamp, nowMs)]
+}
+
 export const serviceAccountKind: Kind<ServiceAccount> = defineKind<ServiceAccount>({
   ...names.serviceAccounts,
   subresources: [{ name: 'token', kind: 'TokenRequest', group: 'authentication.k8s.io', version: 'v1', verbs: ['create'] }],
@@ -18,6 +23,7 @@ export const serviceAccountKind: Kind<ServiceAccount> = defineKind<ServiceAccoun
   prepareForCreate: keepNames,
   prepareForUpdate: keepNames,
   warnings: accountWarnings,
+  varies: gates => (gates.has('1.35') ? withoutSecrets : {}),
   columns: [nameColumn, column('Secrets', 'The number of secrets the account may be used with.'), ageColumn],
   cells: (account, nowMs) => [account.metadata.name ?? '', account.secrets?.length ?? 0, age(account.metadata.creationTimestamp, nowMs)]
 })

@@ -1,5 +1,6 @@
 // Service validation, in upstream's words. What depends on the addresses a cluster has is in `service-families.ts`.
 
+import type { Gates } from '../../gates/index.js'
 import { dns1123LabelFaults, dns1123SubdomainFaults, type FieldError, qualifiedNameFaults } from '../../object/index.js'
 import { Faults } from '../faults.js'
 import { checkCidr, checkIP, checkOrdinaryIP, checkPort, checkPortOrName, isIPv6, protocols } from '../validation.js'
@@ -16,8 +17,8 @@ const topologyMode = 'service.kubernetes.io/topology-mode'
 const topologyHints = 'service.kubernetes.io/topology-aware-hints'
 const sourceRanges = 'service.beta.kubernetes.io/load-balancer-source-ranges'
 
-export function validateService({ metadata: { annotations }, spec }: Service): readonly FieldError[] {
-  const faults = new Faults()
+export function validateService({ metadata: { annotations }, spec }: Service, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('', gates)
   if (annotations !== undefined) faults.within('metadata.annotations', annotations, checkAnnotations, spec)
   faults.enter('spec')
   const isHeadless = spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === 'None'
@@ -197,8 +198,8 @@ function checkKept(faults: Faults, name: string, values: readonly string[] = [],
 
 const ipModes = ['Proxy', 'VIP']
 
-export function validateServiceStatus({ spec, status }: Service): readonly FieldError[] {
-  const faults = new Faults('status.loadBalancer')
+export function validateServiceStatus({ spec, status }: Service, _old: Service, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('status.loadBalancer', gates)
   const ingress = status?.loadBalancer?.ingress ?? []
   if (spec.type !== 'LoadBalancer' && ingress.length > 0) {
     faults.forbidden('ingress', "may only be used when `spec.type` is 'LoadBalancer'")
@@ -216,7 +217,7 @@ function checkIngress(faults: Faults, { ip, ipMode, hostname }: LoadBalancerIngr
   if (hostname && /^[0-9.]+$/.test(hostname)) faults.invalid('hostname', hostname, 'must be a DNS name, not an IP address')
 }
 
-export function serviceWarnings({ metadata: { annotations }, spec }: Service): readonly string[] {
+export function serviceWarnings({ metadata: { annotations }, spec }: Service, _old?: Service, gates?: Gates): readonly string[] {
   const warnings = new Warnings('spec')
   const { texts } = warnings
   const { externalIPs = [], clusterIPs = [] } = spec
@@ -224,17 +225,22 @@ export function serviceWarnings({ metadata: { annotations }, spec }: Service): r
     texts.push(`annotation ${topologyHints} is deprecated, please use ${topologyMode} instead`)
   }
   warnings.addresses('clusterIPs', clusterIPs)
-  if (spec.type === 'ClusterIP' && spec.clusterIP === 'None') {
+  const isHeadless = spec.type === 'ClusterIP' && spec.clusterIP === 'None'
+  if (isHeadless) {
     if (spec.loadBalancerIP) texts.push('spec.loadBalancerIP is ignored for headless services')
     if (externalIPs.length > 0) texts.push('spec.externalIPs is ignored for headless services')
     if (spec.sessionAffinity !== 'None') texts.push('spec.SessionAffinity is ignored for headless services')
   }
   warnings.addresses('externalIPs', externalIPs)
+  if (externalIPs.length > 0 && !isHeadless && spec.type !== 'ExternalName' && gates?.has('ExternalIPsDeprecated'))
+    texts.push('spec.externalIPs is deprecated and may no longer be implemented in some clusters')
   warnings.address('loadBalancerIP', spec.loadBalancerIP)
-  warnings.ranges('loadBalancerSourceRanges', spec.loadBalancerSourceRanges)
+  warnings.ranges('loadBalancerSourceRanges', spec.loadBalancerSourceRanges, gates)
   if (spec.type === 'ExternalName') {
     if (externalIPs.length > 0) texts.push('spec.externalIPs is ignored when spec.type is "ExternalName"')
   } else if (spec.externalName) texts.push('spec.externalName is ignored when spec.type is not "ExternalName"')
+  if (spec.trafficDistribution === 'PreferClose' && gates?.has('PreferCloseDeprecated'))
+    warnings.tell('trafficDistribution', '"PreferClose" is deprecated; use "PreferSameZone"')
   if (spec.ports?.some(({ protocol }) => protocol === 'SCTP') === true)
     texts.push('nothing in kabuki carries SCTP: nobody reaches those ports')
   return texts

@@ -11,6 +11,7 @@ import {
   column,
   dns1035Name,
   type IntOrString,
+  labelName,
   nameColumn,
   semanticEqual,
   wideColumn
@@ -75,6 +76,7 @@ export const serviceKind: Kind<Service> = defineKind<Service>({
   ...names.services,
   answersDeleted: true,
   nameFaults: dns1035Name,
+  varies: gates => (gates.has('RelaxedServiceNameValidation') ? { nameFaults: labelName } : {}),
   allowCreateOnUpdate: true,
   subresources: [
     { name: 'proxy', kind: 'ServiceProxyOptions', verbs: ['create', 'delete', 'get', 'patch', 'update'] },

@@ -1,5 +1,6 @@
 // EndpointSlice: up to 1000 of the addresses behind a Service.
 
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -102,8 +103,8 @@ function shorten(texts: readonly string[], none: string): string {
 
 const addressTypes = ['FQDN', 'IPv4', 'IPv6']
 
-function validateSlice(slice: EndpointSlice): readonly FieldError[] {
-  const faults = new Faults()
+function validateSlice(slice: EndpointSlice, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('', gates)
   const { addressType, endpoints = [], ports } = slice
   faults.oneOf('addressType', addressType, addressTypes)
   checkPorts(faults, ports ?? [])

@@ -1,5 +1,6 @@
 // PriorityLevelConfiguration: how many requests of a level are served at once, and what becomes of the others.
 
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, type FieldError, nameColumn } from '../../object/index.js'
 import { defineKind, keepWholeMetadata, nothingButStatus, specChanged, statusSubresource } from '../definition.js'
@@ -72,8 +73,8 @@ export const priorityLevelConfigurationKind: Kind<PriorityLevelConfiguration> = 
 
 const types = ['Exempt', 'Limited']
 
-function validateLevel({ metadata, spec }: PriorityLevelConfiguration): readonly FieldError[] {
-  const faults = new Faults()
+function validateLevel({ metadata, spec }: PriorityLevelConfiguration, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('', gates)
   const preserved = 'flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares'
   if (metadata.annotations?.[preserved] !== undefined) faults.forbidden('metadata.annotations', `annotation '${preserved}' is forbidden`)
   faults.enter('spec')
@@ -88,8 +89,25 @@ function validateLevel({ metadata, spec }: PriorityLevelConfiguration): readonly
     if (exempt !== undefined) faults.forbidden('exempt', 'must be nil if the type is Limited')
     if (limited === undefined) faults.required('limited', 'must not be empty when type is Limited')
     faults.within('limited', limited, checkLimited)
-  } else faults.notSupported('type', type, types)
+  } else refuseType(faults, 'type', type, types)
+  if (faults.gates.has('TaggedRulesEnforced')) checkUnions(faults, spec)
   return faults.errors
+}
+
+function refuseType(faults: Faults, name: string, type: string, supported: readonly string[]): void {
+  if (faults.gates.has('EmptyValuesRequired')) faults.oneOf(name, type, supported)
+  else faults.notSupported(name, type, supported)
+}
+
+/** Upstream's tags check these members whatever the type is. An error that is found twice is reported once. */
+function checkUnions(faults: Faults, { type, exempt, limited }: PriorityLevelConfiguration['spec']): void {
+  if (exempt !== undefined && type !== 'Exempt') faults.forbidden('exempt', '')
+  if (limited === undefined) return
+  if (type !== 'Limited') faults.forbidden('limited', '')
+  const { type: response, queuing } = limited.limitResponse ?? {}
+  if (response === 'Queue' && queuing === undefined) faults.required('limited.limitResponse.queuing')
+  if (response !== 'Queue' && queuing !== undefined) faults.forbidden('limited.limitResponse.queuing', '')
+  faults.needs('limited.limitResponse.type', response)
 }
 
 function checkExempt(faults: Faults, { nominalConcurrencyShares: shares = 0, lendablePercent = 0 }: LimitedLevel): void {
@@ -116,7 +134,7 @@ function checkLimited(faults: Faults, limited: LimitedLevel): void {
       faults.required('limitResponse.queuing', 'must not be empty if limited.limitResponse.type is Limited')
     }
     faults.within('limitResponse.queuing', queuing, checkQueuing)
-  } else faults.notSupported('limitResponse.type', type, responses)
+  } else refuseType(faults, 'limitResponse.type', type, responses)
   checkLendable(faults, lendablePercent)
   if (borrowing < 0) faults.invalid('borrowingLimitPercent', borrowing, 'if specified, must be a non-negative integer')
 }

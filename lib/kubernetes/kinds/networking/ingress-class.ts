@@ -20,6 +20,8 @@ export interface IngressClassParameters {
   scope?: string // Cluster, Namespace
 }
 
+const defaultAnnotation = 'ingressclass.kubernetes.io/is-default-class'
+
 export const ingressClassKind: Kind<IngressClass> = defineKind<IngressClass>({
   ...names.ingressClasses,
   defaults: ingressClass => {
@@ -35,8 +37,9 @@ export const ingressClassKind: Kind<IngressClass> = defineKind<IngressClass>({
     column('Parameters', 'A reference to a resource with additional parameters'),
     ageColumn
   ],
-  cells: ({ metadata, spec }, nowMs) => [
-    metadata.name ?? '',
+  cells: ({ metadata, spec }, nowMs, gates) => [
+    (metadata.name ?? '') +
+      (gates?.has('DefaultIngressClassMarked') && metadata.annotations?.[defaultAnnotation] === 'true' ? ' (default)' : ''),
     spec.controller ?? '',
     formatParameters(spec.parameters),
     age(metadata.creationTimestamp, nowMs)

@@ -1,7 +1,9 @@
 // Ingress rules: what an Ingress must be (pkg/apis/networking/validation).
 
+import type { Gates } from '../../gates/index.js'
 import {
   dns1035LabelFaults,
+  dns1123LabelFaults,
   dns1123SubdomainFaults,
   type FieldError,
   pathSegmentFaults,
@@ -13,8 +15,8 @@ import { Faults } from '../faults.js'
 import { checkIP, isIPv4, isIPv6 } from '../validation.js'
 import type { Ingress, IngressBackend, IngressPath } from './ingress.js'
 
-export function validateIngress({ spec }: Ingress): readonly FieldError[] {
-  const faults = new Faults('spec')
+export function validateIngress({ spec }: Ingress, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('spec', gates)
   const { rules = [], tls, defaultBackend } = spec
   if (rules.length === 0 && defaultBackend === undefined) {
     faults.invalid('', null, 'either `defaultBackend` or `rules` must be specified')
@@ -65,7 +67,11 @@ function checkBackend(faults: Faults, { resource, service }: IngressBackend): vo
   else if (resource !== undefined) faults.within('resource', resource, checkReference)
   else if (service === undefined) faults.invalid('', '', 'resource or service backend is required')
   else {
-    faults.matchNeeded('service.name', service.name, dns1035LabelFaults)
+    faults.matchNeeded(
+      'service.name',
+      service.name,
+      faults.gates.has('RelaxedServiceNameValidation') ? dns1123LabelFaults : dns1035LabelFaults
+    )
     const { name, number } = service.port ?? {}
     if (name && number) faults.invalid('', '', 'cannot set both port name & port number')
     else if (name) faults.match('service.port.name', name, portNameFaults)
@@ -83,8 +89,8 @@ export function checkReference(faults: Faults, { apiGroup, kind, name }: NonNull
   faults.matchNeeded('name', name, segmentFaults)
 }
 
-export function validateIngressStatus({ status }: Ingress): readonly FieldError[] {
-  const faults = new Faults('status')
+export function validateIngressStatus({ status }: Ingress, _old: Ingress, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('status', gates)
   faults.each('loadBalancer.ingress', status?.loadBalancer?.ingress, (_faults, { ip, hostname }) => {
     if (ip) checkIP(faults, 'ip', ip)
     if (!hostname) return

@@ -1,6 +1,7 @@
 // NetworkPolicy: who may talk to which pods.
 
 import { isInRange, parseCidr } from '../../../runtime/std/index.js'
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -49,11 +50,11 @@ export const networkPolicyKind: Kind<NetworkPolicy> = defineKind<NetworkPolicy>(
   defaults: defaultPolicy,
   generationChanged: specChanged,
   validate: validatePolicy,
-  warnings: ({ spec }) => {
+  warnings: ({ spec }, _old, gates) => {
     const warnings = new Warnings('spec')
     const warnOfPeer = (_warnings: Warnings, { ipBlock }: NetworkPolicyPeer): void => {
-      if (ipBlock?.cidr !== undefined) warnings.range('ipBlock.cidr', ipBlock.cidr)
-      warnings.ranges('ipBlock.except', ipBlock?.except)
+      if (ipBlock?.cidr !== undefined) warnings.range('ipBlock.cidr', ipBlock.cidr, gates)
+      warnings.ranges('ipBlock.except', ipBlock?.except, gates)
     }
     warnings.each('ingress', spec.ingress, (_warnings, { from }) => warnings.each('from', from, warnOfPeer))
     warnings.each('egress', spec.egress, (_warnings, { to }) => warnings.each('to', to, warnOfPeer))
@@ -78,8 +79,8 @@ function defaultPolicy(policy: NetworkPolicy): void {
 const protocols = ['TCP', 'UDP', 'SCTP']
 const policyTypes = ['Ingress', 'Egress']
 
-function validatePolicy({ spec }: NetworkPolicy): readonly FieldError[] {
-  const faults = new Faults('spec')
+function validatePolicy({ spec }: NetworkPolicy, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('spec', gates)
   faults.labelSelector('podSelector', spec.podSelector)
   faults.each('ingress', spec.ingress, (_faults, { ports, from }) => {
     faults.each('ports', ports, checkPolicyPort)
@@ -100,7 +101,8 @@ function checkPolicyPort(faults: Faults, { protocol, port, endPort }: NetworkPol
   if (typeof port === 'number') {
     for (const fault of portFaults(port)) faults.invalid('port', port, fault)
     if (endPort === undefined) return
-    if (endPort < port) faults.invalid('endPort', port, 'must be greater than or equal to `port`') // Upstream shows the port.
+    const shown = faults.gates.has('EndPortShownInError') ? endPort : port
+    if (endPort < port) faults.invalid('endPort', shown, 'must be greater than or equal to `port`')
     for (const fault of portFaults(endPort)) faults.invalid('endPort', endPort, fault)
     return
   }

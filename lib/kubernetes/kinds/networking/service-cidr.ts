@@ -2,7 +2,7 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, type Condition, column, type FieldError, immutableFault, nameColumn } from '../../object/index.js'
-import { defineKind, keepAllBeside, statusSubresource } from '../definition.js'
+import { defineKind, keepAllBeside, keepStatus, nothingButStatus, resetStatus, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkStrictCidr, isCidr } from '../validation.js'
@@ -15,17 +15,25 @@ export interface ServiceCIDR extends ApiObject {
 export const serviceCIDRKind: Kind<ServiceCIDR> = defineKind<ServiceCIDR>({
   ...names.serviceCIDRs,
   subresources: [statusSubresource('ServiceCIDR')],
-  // Upstream lists the fields to reset under a misspelled group, so managers own all that they send.
+  // Before 1.36, upstream lists the fields to reset under a misspelled group, so managers own all that they send.
   resets: {},
   statusResets: {},
   defaults: range => {
     range.spec ??= {}
     range.status ??= {}
   },
-  // As upstream, whoever may write the range may write its status.
+  // Before 1.36, whoever may write the range may write its status.
   prepareForCreate: () => {},
   prepareForUpdate: () => {},
   prepareForStatusUpdate: keepAllBeside,
+  varies: gates => ({
+    ...(gates.has('ServiceCIDRResetFields') && { statusResets: nothingButStatus }),
+    ...(gates.has('ServiceCIDRStatusFieldWiping') && {
+      resets: { 'f:status': {} },
+      prepareForCreate: resetStatus,
+      prepareForUpdate: keepStatus
+    })
+  }),
   validate: validateRange,
   validateUpdate: validateRangeUpdate,
   columns: [nameColumn, column('CIDRs', 'The range, or one of each IP family.'), ageColumn],

@@ -1,5 +1,6 @@
 // RuntimeClass: with what the containers of a pod run, what that costs, and on which nodes it is there.
 
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, labelName, nameColumn } from '../../object/index.js'
 import { checkOverhead } from '../core/pod-rules/resources.js'
@@ -27,9 +28,10 @@ export const runtimeClassKind: Kind<RuntimeClass> = defineKind<RuntimeClass>({
   cells: ({ metadata, handler }, nowMs) => [metadata.name ?? '', handler ?? '', age(metadata.creationTimestamp, nowMs)]
 })
 
-function validateClass({ handler = '', overhead, scheduling }: RuntimeClass): readonly FieldError[] {
-  const faults = new Faults()
-  for (const fault of labelName(handler, false)) faults.invalid('handler', handler, fault)
+function validateClass({ handler = '', overhead, scheduling }: RuntimeClass, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('', gates)
+  if (handler === '' && faults.gates.has('EmptyValuesRequired')) faults.required('handler')
+  else for (const fault of labelName(handler, false)) faults.invalid('handler', handler, fault)
   faults.within('overhead', overhead?.podFixed, checkOverhead)
   faults.within('scheduling', scheduling, checkScheduling)
   return faults.errors
@@ -37,8 +39,8 @@ function validateClass({ handler = '', overhead, scheduling }: RuntimeClass): re
 
 function checkScheduling(faults: Faults, { nodeSelector, tolerations = [] }: NonNullable<RuntimeClass['scheduling']>): void {
   faults.labels('nodeSelector', nodeSelector)
-  // Upstream names the field twice, but for doubles.
-  faults.each('tolerations.tolerations', tolerations, checkToleration)
+  // Before 1.35, upstream names the field twice, but for doubles.
+  faults.each(faults.gates.has('RuntimeClassTolerationsPath') ? 'tolerations' : 'tolerations.tolerations', tolerations, checkToleration)
   const seen = new Set<string>()
   tolerations.forEach((toleration, index) => {
     const { key = '', operator = '', value = '', effect = '' } = toleration

@@ -13,7 +13,7 @@ export const bindingKind = (row: KindNames, roleKinds: readonly string[]): Kind<
     nameFaults: pathSegmentFaults,
     defaults: defaultBinding,
     validate: binding => bindingFaults(binding, roleKinds).errors,
-    validateUpdate: (binding, old) => bindingUpdateFaults(binding, old).errors,
+    validateUpdate: (binding, old, gates) => bindingUpdateFaults(binding, old, gates).errors,
     columns: [nameColumn, column('Role', 'The role that is given.'), ageColumn, ...subjectColumns],
     cells: (binding, nowMs) => [
       binding.metadata.name ?? '',

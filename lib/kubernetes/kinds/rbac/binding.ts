@@ -1,6 +1,14 @@
 // Binding: what RoleBindings and ClusterRoleBindings have in common: who has which role.
 
-import { type ApiObject, dns1123SubdomainFaults, pathSegmentFaults, type TableCell, wideColumn } from '../../object/index.js'
+import type { Gates } from '../../gates/index.js'
+import {
+  type ApiObject,
+  dns1123SubdomainFaults,
+  immutableFault,
+  pathSegmentFaults,
+  type TableCell,
+  wideColumn
+} from '../../object/index.js'
 import { Faults } from '../faults.js'
 import { rbacGroup } from './policy-rule.js'
 
@@ -38,12 +46,12 @@ export function bindingFaults({ roleRef, subjects }: Binding, kinds: readonly st
   return faults
 }
 
-export function bindingUpdateFaults({ roleRef }: Binding, { roleRef: old }: Partial<Binding>): Faults {
+export function bindingUpdateFaults({ roleRef }: Binding, { roleRef: old }: Partial<Binding>, gates?: Gates): Faults {
   const faults = new Faults()
   const { apiGroup: APIGroup = '', kind: Kind = '', name: Name = '' }: Partial<RoleRef> = roleRef ?? {}
   // As upstream, which prints its internal structure.
   if (APIGroup !== old?.apiGroup || Kind !== old.kind || Name !== old.name)
-    faults.invalid('roleRef', { APIGroup, Kind, Name }, 'cannot change roleRef')
+    faults.invalid('roleRef', { APIGroup, Kind, Name }, gates?.has('ImmutableRoleRef') ? immutableFault : 'cannot change roleRef')
   return faults
 }
 

@@ -2,7 +2,7 @@
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, column, type FieldError, nameColumn, semanticEqual } from '../../object/index.js'
-import { defineKind } from '../definition.js'
+import { defineKind, specChanged } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
@@ -19,6 +19,7 @@ export interface CSIDriverSpec {
   preventPodSchedulingIfMissing?: boolean
   requiresRepublish?: boolean
   seLinuxMount?: boolean
+  serviceAccountTokenInSecrets?: boolean
   storageCapacity?: boolean
   tokenRequests?: { audience?: string; expirationSeconds?: number }[]
   volumeLifecycleModes?: string[] // Ephemeral, Persistent
@@ -28,7 +29,7 @@ export const csiDriverKind: Kind<CSIDriver> = defineKind<CSIDriver>({
   ...names.csiDrivers,
   answersDeleted: true,
   allowUnconditionalUpdate: false,
-  defaults: driver => {
+  defaults: (driver, gates) => {
     driver.spec ??= {}
     const { spec } = driver
     spec.attachRequired ??= true
@@ -38,13 +39,12 @@ export const csiDriverKind: Kind<CSIDriver> = defineKind<CSIDriver>({
     if ((spec.volumeLifecycleModes ?? []).length === 0) spec.volumeLifecycleModes = ['Persistent']
     spec.requiresRepublish ??= false
     spec.seLinuxMount ??= false
+    if (gates?.has('VolumeLimitScaling')) defaultScheduling(driver)
   },
+  varies: gates => (gates.has('VolumeLimitScaling') ? { storedDefaults: defaultScheduling } : {}),
   prepareForUpdate: (driver, old) => {
     // New drivers have no generation: upstream counts from the first change.
-    const isChanged = (['tokenRequests', 'requiresRepublish', 'seLinuxMount'] as const).some(
-      name => !semanticEqual(driver.spec[name], old.spec[name])
-    )
-    if (isChanged) driver.metadata.generation = (old.metadata.generation ?? 0) + 1
+    if (specChanged(driver, old)) driver.metadata.generation = (old.metadata.generation ?? 0) + 1
   },
   validate: validateDriver,
   validateUpdate: ({ spec }, { spec: old }) => {
@@ -53,6 +53,10 @@ export const csiDriverKind: Kind<CSIDriver> = defineKind<CSIDriver>({
     checkImmutable(faults, 'attachedRequired', spec.attachRequired, old.attachRequired)
     checkImmutable(faults, 'volumeLifecycleModes', spec.volumeLifecycleModes, old.volumeLifecycleModes)
     return faults.errors
+  },
+  warnings: ({ spec }, old, gates) => {
+    const isUnset = gates?.has('CSIServiceAccountTokenSecrets') && spec.serviceAccountTokenInSecrets === undefined
+    return isUnset && spec.tokenRequests?.length && !semanticEqual(spec.tokenRequests, old?.spec.tokenRequests) ? [tokenWarning] : []
   },
   columns: [
     nameColumn,
@@ -76,8 +80,16 @@ export const csiDriverKind: Kind<CSIDriver> = defineKind<CSIDriver>({
   ]
 })
 
+function defaultScheduling({ spec }: CSIDriver): void {
+  spec.preventPodSchedulingIfMissing ??= false
+}
+
+const tokenWarning =
+  'spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes'
+
 const groupPolicies = ['File', 'None', 'ReadWriteOnceWithFSType']
 const lifecycleModes = ['Persistent', 'Ephemeral']
+const updateSecondsMin = 10
 const tokenSecondsMin = 600
 const tokenSecondsMax = 2 ** 32
 
@@ -95,5 +107,10 @@ function validateDriver({ spec }: CSIDriver): readonly FieldError[] {
   for (const mode of spec.volumeLifecycleModes ?? []) {
     if (!lifecycleModes.includes(mode)) faults.notSupported('volumeLifecycleModes', mode, lifecycleModes)
   }
+  const { nodeAllocatableUpdatePeriodSeconds: period = updateSecondsMin, serviceAccountTokenInSecrets: inSecrets } = spec
+  if (period < updateSecondsMin)
+    faults.invalid('nodeAllocatableUpdatePeriodSeconds', period, `must be greater than or equal to ${updateSecondsMin} seconds`)
+  if (inSecrets !== undefined && audiences.size === 0)
+    faults.invalid('serviceAccountTokenInSecrets', inSecrets, 'serviceAccountTokenInSecrets is set but no tokenRequests are specified')
   return faults.errors
 }

@@ -3,7 +3,7 @@
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, nameColumn, qualifiedNameFaults } from '../../object/index.js'
 import { checkDriverName } from '../core/pod-rules/volume-sources.js'
-import { defineKind } from '../definition.js'
+import { defineKind, keepAllBeside, keepStatus, nothingButStatus, resetStatus, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
@@ -19,6 +19,15 @@ export interface CSINodeDriver {
   topologyKeys?: string[]
 }
 
+/** The subresource is served, although the only field of the status is behind a gate that is off. */
+const withStatus: Partial<Kind<CSINode>> = {
+  subresources: [statusSubresource('CSINode')],
+  statusResets: nothingButStatus,
+  prepareForCreate: resetStatus,
+  prepareForUpdate: keepStatus,
+  prepareForStatusUpdate: keepAllBeside
+}
+
 export const csiNodeKind: Kind<CSINode> = defineKind<CSINode>({
   ...names.csiNodes,
   answersDeleted: true,
@@ -26,8 +35,9 @@ export const csiNodeKind: Kind<CSINode> = defineKind<CSINode>({
   defaults: node => {
     node.spec ??= {}
   },
-  validate: ({ spec }): readonly FieldError[] => {
-    const faults = new Faults('spec')
+  varies: gates => (gates.has('CSINodeStatus') ? withStatus : {}),
+  validate: ({ spec }, gates): readonly FieldError[] => {
+    const faults = new Faults('spec', gates)
     const drivers = new Set<string>()
     faults.each('drivers', spec.drivers, (_faults, driver) => {
       checkDriver(faults, driver)
@@ -37,11 +47,13 @@ export const csiNodeKind: Kind<CSINode> = defineKind<CSINode>({
     })
     return faults.errors
   },
-  validateUpdate: ({ spec }, { spec: old }) => {
+  validateUpdate: ({ spec }, { spec: old }, gates) => {
     const faults = new Faults('spec')
-    const before = new Map(old.drivers?.map(driver => [driver.name, driver]))
+    const fixed = (driver: CSINodeDriver): object =>
+      gates?.has('MutableCSINodeAllocatableCount') ? { ...driver, allocatable: null } : driver
+    const before = new Map(old.drivers?.map(driver => [driver.name, fixed(driver)]))
     for (const driver of spec.drivers ?? []) {
-      if (before.has(driver.name)) checkImmutable(faults, 'drivers', driver, before.get(driver.name))
+      if (before.has(driver.name)) checkImmutable(faults, 'drivers', fixed(driver), before.get(driver.name))
     }
     return faults.errors
   },

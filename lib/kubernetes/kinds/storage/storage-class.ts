@@ -1,11 +1,23 @@
 // StorageClass: how volumes are made for the claims that name it.
 
 import { getOwn } from '../../../runtime/std/index.js'
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, column, type FieldError, nameColumn, qualifiedNameFaults } from '../../object/index.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  column,
+  type FieldError,
+  immutableFault,
+  nameColumn,
+  parseTime,
+  qualifiedNameFaults,
+  type TableCell
+} from '../../object/index.js'
 import { oldLabels } from '../core/pod-warnings.js'
 import { defineKind } from '../definition.js'
-import { Faults } from '../faults.js'
+import { Faults, inOrder } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
 import { Warnings } from '../warnings.js'
@@ -62,15 +74,28 @@ export const storageClassKind: Kind<StorageClass> = defineKind<StorageClass>({
     column('AllowVolumeExpansion', 'Whether they can grow.'),
     ageColumn
   ],
-  cells: ({ metadata, ...storage }, nowMs) => [
-    (metadata.name ?? '') + (defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true') ? ' (default)' : ''),
-    storage.provisioner ?? '',
-    storage.reclaimPolicy ?? 'Delete',
-    storage.volumeBindingMode ?? 'Immediate',
-    storage.allowVolumeExpansion ?? false,
-    age(metadata.creationTimestamp, nowMs)
-  ]
+  cells: (storage, nowMs) => cellsOf(storage, nowMs, isDefault(storage)),
+  varies: gates =>
+    gates.has('EffectiveStorageClassMarked') ? { cells: (storage, nowMs) => cellsOf(storage, nowMs, false), cellsAmong } : {}
 })
+
+const isDefault = ({ metadata }: StorageClass): boolean => defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true')
+
+const cellsOf = ({ metadata, ...storage }: StorageClass, nowMs: number, isMarked: boolean): TableCell[] => [
+  (metadata.name ?? '') + (isMarked ? ' (default)' : ''),
+  storage.provisioner ?? '',
+  storage.reclaimPolicy ?? 'Delete',
+  storage.volumeBindingMode ?? 'Immediate',
+  storage.allowVolumeExpansion ?? false,
+  age(metadata.creationTimestamp, nowMs)
+]
+
+/** Only the default that claims get is marked: the newest, and of those the first in the list, which is sorted by name. */
+function cellsAmong(classes: readonly StorageClass[]): (storage: ApiObject, nowMs: number) => TableCell[] {
+  const createdMs = ({ metadata }: StorageClass): number => parseTime(metadata.creationTimestamp ?? '') ?? 0
+  const [newest] = classes.filter(isDefault).sort((a, b) => createdMs(b) - createdMs(a))
+  return (storage, nowMs) => cellsOf(storage as StorageClass, nowMs, storage.metadata.name === newest?.metadata.name)
+}
 
 const reclaimPolicies = ['Delete', 'Retain']
 const bindingModes = ['Immediate', 'WaitForFirstConsumer']
@@ -108,11 +133,15 @@ function checkTopology(faults: Faults, { matchLabelExpressions: expressions }: T
 const textOf = ({ matchLabelExpressions: expressions = [] }: Topology): string =>
   JSON.stringify(expressions.map(({ key = '', values = [] }) => JSON.stringify([key, [...values].sort()])).sort())
 
-function validateClassUpdate(storage: StorageClass, old: StorageClass): readonly FieldError[] {
-  const faults = new Faults()
-  if (!sameParameters(storage.parameters, old.parameters)) faults.forbidden('parameters', 'updates to parameters are forbidden.')
+function validateClassUpdate(storage: StorageClass, old: StorageClass, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('', gates)
+  const refuse = (name: string, value: unknown): void =>
+    faults.gates.has('ImmutableStorageClassFields')
+      ? faults.invalid(name, value, immutableFault)
+      : faults.forbidden(name, `updates to ${name} are forbidden.`)
+  if (!sameParameters(storage.parameters, old.parameters)) refuse('parameters', storage.parameters && inOrder(storage.parameters))
   for (const name of ['provisioner', 'reclaimPolicy'] as const) {
-    if (storage[name] !== old[name]) faults.forbidden(name, `updates to ${name} are forbidden.`)
+    if (storage[name] !== old[name]) refuse(name, storage[name] ?? '')
   }
   checkImmutable(faults, 'volumeBindingMode', storage.volumeBindingMode, old.volumeBindingMode)
   return faults.errors

@@ -1,5 +1,6 @@
 // VolumeAttachment: the wish to have a volume at a node, and what came of it.
 
+import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -17,7 +18,7 @@ import { checkDriverName } from '../core/pod-rules/volume-sources.js'
 import { defineKind, keepAllBeside, nothingButStatus, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { immutable } from '../validation.js'
+import { checkRange, immutable, int32Max } from '../validation.js'
 
 export interface VolumeAttachment extends ApiObject {
   spec: VolumeAttachmentSpec
@@ -63,15 +64,15 @@ export const volumeAttachmentKind: Kind<VolumeAttachment> = defineKind<VolumeAtt
   },
   prepareForStatusUpdate: keepAllBeside,
   validate: validateAttachment,
-  validateNew: ({ spec }) => {
+  validateNew: ({ spec }, gates) => {
+    if (gates?.has('AttachmentNamesCheckedOnUpdate')) return []
     const faults = new Faults('spec')
     if (spec.attacher) checkDriverName(faults, 'attacher', spec.attacher)
-    const { persistentVolumeName: volume } = spec.source ?? {}
-    if (volume !== undefined) faults.match('source.persistentVolumeName', volume, dns1123SubdomainFaults)
+    checkVolumeName(faults, spec)
     return faults.errors
   },
   validateUpdate: (attachment, old) => immutable('spec', attachment.spec, old.spec),
-  validateStatusUpdate: validateAttachment,
+  validateStatusUpdate: (attachment, _old, gates) => validateAttachment(attachment, gates),
   columns: [
     nameColumn,
     { ...column('Attacher', 'The CSI driver that attaches the volume.'), format: 'name' },
@@ -93,12 +94,13 @@ export const volumeAttachmentKind: Kind<VolumeAttachment> = defineKind<VolumeAtt
 const metadataBytesMax = 256 * 1024
 const messageBytesMax = 1024
 
-function validateAttachment({ spec, status }: VolumeAttachment): readonly FieldError[] {
-  const faults = new Faults('spec')
-  faults.needs('attacher', spec.attacher)
-  if (!spec.attacher) for (const fault of dns1123SubdomainFaults('')) faults.invalid('attacher', '', fault)
+function validateAttachment({ spec, status }: VolumeAttachment, gates?: Gates): readonly FieldError[] {
+  const faults = new Faults('spec', gates)
+  const checksNames = faults.gates.has('AttachmentNamesCheckedOnUpdate')
+  if (checksNames || !spec.attacher) checkDriverName(faults, 'attacher', spec.attacher)
   checkSource(faults, spec.source ?? {})
   faults.match('nodeName', spec.nodeName ?? '', dns1123SubdomainFaults)
+  if (checksNames) checkVolumeName(faults, spec)
   faults.leave()
   faults.enter('status')
   let bytes = 0
@@ -107,6 +109,10 @@ function validateAttachment({ spec, status }: VolumeAttachment): readonly FieldE
   faults.within('attachError', status?.attachError, checkError)
   faults.within('detachError', status?.detachError, checkError)
   return faults.errors
+}
+
+function checkVolumeName(faults: Faults, { source: { persistentVolumeName: name } = {} }: VolumeAttachmentSpec): void {
+  if (name !== undefined) faults.match('source.persistentVolumeName', name, dns1123SubdomainFaults)
 }
 
 function checkSource(
@@ -120,7 +126,8 @@ function checkSource(
   faults.within('source.inlineVolumeSpec', name === undefined ? inline : undefined, checkInlineVolumeSpec)
 }
 
-function checkError(faults: Faults, { message = '' }: VolumeError): void {
-  // Upstream tells of the limit of the metadata.
-  if (byteLength(message) > messageBytesMax) faults.tooLong('message', metadataBytesMax)
+function checkError(faults: Faults, { message = '', errorCode = 0 }: VolumeError): void {
+  const shownMax = faults.gates.has('AttachErrorLimitMessage') ? messageBytesMax : metadataBytesMax
+  if (byteLength(message) > messageBytesMax) faults.tooLong('message', shownMax)
+  checkRange(faults, 'errorCode', errorCode, 0, int32Max)
 }

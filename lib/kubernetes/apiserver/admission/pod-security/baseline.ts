@@ -2,7 +2,7 @@
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import type { Container, Pod, PodSpec } from '../../../kinds/index.js'
-import { type Check, containersOf, counted, fault, listed, quoted, setBy, sorted } from './check.js'
+import { type Check, containersOf, counted, fault, hasOwnUsers, listed, quoted, setBy, sorted } from './check.js'
 
 const capabilities = new Set([
   ...['AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE', 'SETFCAP', 'SETGID', 'SETPCAP'],
@@ -22,7 +22,9 @@ const sysctls: Readonly<Record<string, number>> = {
   'net.ipv4.tcp_keepalive_intvl': 29,
   'net.ipv4.tcp_keepalive_probes': 29,
   'net.ipv4.tcp_rmem': 32,
-  'net.ipv4.tcp_wmem': 32
+  'net.ipv4.tcp_wmem': 32,
+  'net.ipv4.tcp_slow_start_after_idle': 37,
+  'net.ipv4.tcp_notsent_lowat': 37
 }
 
 const seLinuxTypes = ['', 'container_t', 'container_init_t', 'container_kvm_t']
@@ -100,15 +102,7 @@ export const baselineChecks: readonly Check[] = [
       return names.length === 0 ? undefined : fault('privileged', `${quoted(names)} must not set securityContext.privileged=true`)
     }
   },
-  {
-    id: 'procMount',
-    check: ({ spec }) => {
-      const mounts = ({ securityContext }: Container): string => securityContext?.procMount ?? 'Default'
-      const names = containersOf(spec).filter(container => mounts(container) !== 'Default')
-      if (names.length === 0) return undefined
-      return fault('procMount', `${quoted(names)} must not set securityContext.procMount to ${listed(sorted(new Set(names.map(mounts))))}`)
-    }
-  },
+  { id: 'procMount', check: ({ spec }, minor) => (hasOwnUsers(spec, minor) ? undefined : checkProcMount(spec)) },
   { id: 'seLinuxOptions', check: ({ spec }, minor) => checkSeLinux(spec, minor) },
   {
     id: 'seccompProfile_baseline',
@@ -163,6 +157,13 @@ export const baselineChecks: readonly Check[] = [
 const seccompPrefix = 'container.seccomp.security.alpha.kubernetes.io/'
 
 const isMild = (profile: string): boolean => profile === '' || profile === 'runtime/default' || profile.startsWith('localhost/')
+
+export function checkProcMount(spec: PodSpec): ReturnType<Check['check']> {
+  const mounts = ({ securityContext }: Container): string => securityContext?.procMount ?? 'Default'
+  const names = containersOf(spec).filter(container => mounts(container) !== 'Default')
+  if (names.length === 0) return undefined
+  return fault('procMount', `${quoted(names)} must not set securityContext.procMount to ${listed(sorted(new Set(names.map(mounts))))}`)
+}
 
 function checkHosts(spec: Pod['spec']): ReturnType<Check['check']> {
   const hosts = new Set<string>()

@@ -10,7 +10,7 @@ export interface Check {
   readonly until?: number
   /** Of the rules of a lower level, those that it holds already. */
   readonly replaces?: readonly string[]
-  /** Undefined: the pod keeps it. `minor`: the version whose rules count; infinite: the latest. */
+  /** Undefined: the pod keeps it. `minor`: the version whose rules count. */
   readonly check: (pod: PodTemplateSpec, minor: number) => Fault | undefined
 }
 
@@ -20,6 +20,9 @@ export interface Fault {
 }
 
 export const fault = (reason: string, detail: string): Fault => ({ reason, detail })
+
+/** Since 1.35 a pod in its own user namespace is exempt from some rules. */
+export const hasOwnUsers = ({ hostUsers }: PodSpec, minor: number): boolean => minor >= 35 && hostUsers === false
 
 /** In upstream's order. */
 export const containersOf = ({ initContainers = [], containers, ephemeralContainers = [] }: PodSpec): readonly Container[] => [

@@ -3,6 +3,7 @@
 // A pod that is not is refused, or warned of; of a Deployment and its like whoever writes it is warned, since only its pods would be refused.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
+import { minorOf, versionOf } from '../../../gates/index.js'
 import { namespaceKind, type Pod, type PodTemplateSpec, podKind } from '../../../kinds/index.js'
 import { type ApiObject, errors } from '../../../object/index.js'
 import { type Call, warn } from '../../request/call.js'
@@ -43,19 +44,19 @@ function* checkPod(reader: CacheReader, call: Call, object: ApiObject, isPod: bo
   if (isPod)
     audited?.annotate(`${annotationPrefix}enforce-policy`, policy === undefined ? 'privileged:latest' : formatStandard(policy.enforce))
   if (policy === undefined || pod === undefined) return
-  const noted = audited === undefined ? none : faultsOf(policy.audit, pod)
+  const noted = audited === undefined ? none : faultsOf(reader, policy.audit, pod)
   if (noted.length > 0) {
     const why = `would violate PodSecurity ${JSON.stringify(formatStandard(policy.audit))}: ${texts(noted)}`
     audited?.annotate(`${annotationPrefix}audit-violations`, why)
   }
   if (isPod) {
-    const faults = faultsOf(policy.enforce, pod)
+    const faults = faultsOf(reader, policy.enforce, pod)
     if (faults.length > 0) {
       const why = `violates PodSecurity ${JSON.stringify(formatStandard(policy.enforce))}: ${texts(faults)}`
       throw refusal({ call, object }, why)
     }
   }
-  const doubts = faultsOf(policy.warn, pod)
+  const doubts = faultsOf(reader, policy.warn, pod)
   if (doubts.length > 0) warn(call, [`would violate PodSecurity ${JSON.stringify(formatStandard(policy.warn))}: ${texts(doubts)}`])
 }
 
@@ -88,8 +89,9 @@ const byId = (a: Check, b: Check): number => (idOf(a) < idOf(b) ? -1 : 1)
 const baseline = [...baselineChecks].sort(byId)
 const restricted = [...restrictedChecks].sort(byId)
 
-function faultsOf({ level, minor }: Standard, pod: PodTemplateSpec): readonly Fault[] {
+function faultsOf({ gates }: CacheReader, { level, minor: wanted }: Standard, pod: PodTemplateSpec): readonly Fault[] {
   if (level === 'privileged') return none
+  const minor = Math.min(wanted, minorOf(versionOf(gates)))
   const counts = ({ since = 0, until }: Check): boolean => since <= minor && (until === undefined || minor < until)
   const above = level === 'restricted' ? restricted.filter(counts) : []
   const replaced = new Set(above.flatMap(({ replaces = [] }) => replaces))
@@ -127,7 +129,7 @@ function violations(reader: CacheReader, namespace: string, standard: Standard):
   const names = new Map<string, string[]>() // By what is wrong with them.
   for (const entry of entries.slice(0, podsCheckedMax)) {
     const pod = entry.object() as Pod
-    const why = faultsOf(standard, pod)
+    const why = faultsOf(reader, standard, pod)
       .map(({ reason }) => reason)
       .join(', ')
     if (why !== '') names.set(why, [...(names.get(why) ?? []), pod.metadata.name ?? ''])

@@ -1,7 +1,8 @@
 // Restricted: the rules of those who follow every advice (k8s.io/pod-security-admission/policy).
 
 import type { PodSpec } from '../../../kinds/index.js'
-import { type Check, containersOf, counted, type Fault, fault, listed, quoted, setBy, sorted } from './check.js'
+import { checkProcMount } from './baseline.js'
+import { type Check, containersOf, counted, type Fault, fault, hasOwnUsers, listed, quoted, setBy, sorted } from './check.js'
 
 const mildVolumes = [
   ...['configMap', 'csi', 'downwardAPI', 'emptyDir', 'ephemeral', 'image', 'persistentVolumeClaim', 'projected', 'secret']
@@ -28,6 +29,7 @@ export const restrictedChecks: readonly Check[] = [
     replaces: ['capabilities_baseline'],
     check: ({ spec }, minor) => (isWindows(spec, minor) ? undefined : checkCapabilities(spec))
   },
+  { id: 'procMount_restricted', since: 35, replaces: ['procMount'], check: ({ spec }) => checkProcMount(spec) },
   {
     id: 'restrictedVolumes',
     replaces: ['hostPathVolumes'],
@@ -45,11 +47,12 @@ export const restrictedChecks: readonly Check[] = [
       return fault('restricted volume types', `${counted('volume', names)} ${listed(names)} ${verb} ${what}`)
     }
   },
-  { id: 'runAsNonRoot', check: ({ spec }) => checkNonRoot(spec) },
+  { id: 'runAsNonRoot', check: ({ spec }, minor) => (hasOwnUsers(spec, minor) ? undefined : checkNonRoot(spec)) },
   {
     id: 'runAsUser',
     since: 23,
-    check: ({ spec }) => {
+    check: ({ spec }, minor) => {
+      if (hasOwnUsers(spec, minor)) return undefined
       const setters = setBy(spec, ({ runAsUser }) => runAsUser === 0)
       return setters.length === 0 ? undefined : fault('runAsUser=0', `${setters.join(' and ')} must not set runAsUser=0`)
     }

@@ -119,17 +119,18 @@ function assignAddresses(context: PluginContext, service: Service): void {
   }
   const given = spec.clusterIPs ?? (spec.clusterIP ? [spec.clusterIP] : [])
   const families = spec.ipFamilies ?? (given.length > 0 ? given.map(familyOf) : familiesOf(context).slice(0, 1))
-  const addresses = families.map((family, index) => given[index] || addressOf(context, family))
+  const addresses = families.map((family, index) => given[index] || addressOf(context, service, family))
   spec.clusterIPs = addresses
   spec.clusterIP = addresses[0] ?? ''
 }
 
-function addressOf(context: PluginContext, family: string): string {
+function addressOf(context: PluginContext, { metadata }: Service, family: string): string {
   for (const range of readyRanges(context)) {
     const address = range.family === family ? freeAddress(context, range) : undefined
     if (address !== undefined) return address
   }
-  throw errors.internalError('failed to allocate a serviceIP: range is full')
+  const whose = context.gates.has('AllocationErrorNamesService') ? ` for Service "${metadata.name}"` : ''
+  throw errors.internalError(`failed to allocate a serviceIP${whose}: range is full`)
 }
 
 function freeAddress(context: PluginContext, range: Cidr): string | undefined {

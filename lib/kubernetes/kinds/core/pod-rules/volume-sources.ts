@@ -85,6 +85,7 @@ function checkCsi(faults: Faults, source: Source): void {
 /** A CSI driver by its name. */
 export function checkDriverName(faults: Faults, name: string, driver = ''): void {
   if (driver === '') faults.required(name)
+  if (driver === '' && faults.gates.has('EmptyDriverNameOnlyRequired')) return
   if (byteLength(driver) > driverNameMax) faults.tooLong(name, driverNameMax)
   for (const fault of dns1123SubdomainFaults(driver.toLowerCase())) faults.invalid(name, driver, fault)
 }

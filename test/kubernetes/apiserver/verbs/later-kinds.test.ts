@@ -1,0 +1,81 @@
+// Kinds in 1.37, where the API server has a part in what changed. Objects of 1.34 come from a second server on the same store.
+
+import t from 'tap'
+import { noKubectl, TestCluster } from '../fixture-cluster.js'
+import { deployment } from '../samples.js'
+
+const cluster = await TestCluster.start({ listen: true, gates: { kubernetesVersion: '1.37' } })
+t.teardown(() => cluster.close())
+const firstRange = '/apis/networking.k8s.io/v1/servicecidrs/kubernetes'
+await cluster.until('the first ServiceCIDR is ready', async () => (await cluster.get(firstRange)).body.status?.conditions !== undefined)
+cluster.startServer(1, undefined, { gates: { kubernetesVersion: '1.34' } })
+await cluster.until('ready', () => cluster.facts('control-1/apiserver').ready === true)
+
+const metadata = { name: 'a' }
+const storage = '/apis/storage.k8s.io/v1'
+const postBefore = (path: string, body: object) => cluster.request({ method: 'POST', path, body }, undefined, 1)
+const patch = async (path: string, change: object) => (await cluster.patch(path, 'merge-patch+json', change)).body
+const label = { metadata: { labels: { a: 'b' } } }
+
+t.test('a default that a stored object lacks is no change, and has no owner', async t => {
+  const sets = '/apis/apps/v1/namespaces/default/statefulsets'
+  const { selector, template } = deployment('a').spec
+  await postBefore(sets, { metadata, spec: { selector, template } })
+  const set = await patch(`${sets}/a`, label)
+  t.strictSame([set.metadata.generation, set.spec.updateStrategy.rollingUpdate.maxUnavailable], [1, 1])
+  t.notMatch(JSON.stringify(set.metadata.managedFields), /maxUnavailable/)
+  await postBefore(`${storage}/csidrivers`, { metadata, spec: {} })
+  const driver = await patch(`${storage}/csidrivers/a`, label)
+  t.strictSame([driver.metadata.generation, driver.spec.preventPodSchedulingIfMissing], [undefined, false])
+  t.equal((await patch(`${storage}/csidrivers/a`, { spec: { podInfoOnMount: true } })).metadata.generation, 1)
+})
+
+t.test('an autoscaler has a generation in both of its versions', async t => {
+  const path = (version: string): string => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`
+  const spec = { maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' } }
+  await cluster.post(path('v1'), { metadata, spec })
+  t.equal((await patch(`${path('v1')}/a`, label)).metadata.generation, 1)
+  t.equal((await patch(`${path('v1')}/a`, { spec: { maxReplicas: 3 } })).metadata.generation, 2)
+  t.equal((await patch(`${path('v2')}/a`, { spec: { maxReplicas: 4 } })).metadata.generation, 3)
+})
+
+t.test('statuses of CSINodes and ServiceCIDRs', async t => {
+  await postBefore(`${storage}/csinodes`, { metadata, spec: {} })
+  const node = await patch(`${storage}/csinodes/a/status`, { ...label, status: { storageHealth: [{ name: 'a' }] } })
+  t.strictSame([node.metadata.labels, node.status], [undefined, {}])
+  t.equal((await patch(firstRange, { status: { conditions: null } })).status.conditions.length, 1)
+})
+
+t.test('only the newest default StorageClass is marked', { skip: noKubectl }, async t => {
+  const path = `${storage}/storageclasses`
+  const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' }
+  for (const name of ['b', 'a']) await cluster.post(path, { metadata: { name, annotations }, provisioner: 'p' })
+  t.match(await cluster.kubectl(['get', 'storageclasses']), /^a \(default\) +p .*\nb +p /m)
+})
+
+t.test('the API server leaves the Endpoints of a deleted Service to the controller', async t => {
+  const at = '/api/v1/namespaces/default'
+  await cluster.post(`${at}/services`, { metadata, spec: { clusterIP: 'None' } })
+  await cluster.post(`${at}/endpoints`, { metadata })
+  t.equal((await cluster.remove(`${at}/services/a`)).status, 200)
+  t.equal((await cluster.get(`${at}/endpoints/a`)).status, 200)
+})
+
+t.test('the latest pod security standard is that of the cluster', async t => {
+  const strict = { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] }, seccompProfile: { type: 'RuntimeDefault' } }
+  const containers = [{ name: 'c', image: 'nginx', securityContext: { ...strict, procMount: 'Unmasked', runAsUser: 0 } }]
+  const spec = { hostUsers: false, containers, securityContext: { sysctls: [{ name: 'net.ipv4.tcp_notsent_lowat', value: '1' }] } }
+  const rows = [
+    ['baseline', 'latest', cluster.post, undefined],
+    ['baseline', 'v1.36', cluster.post, 'forbidden sysctls'],
+    ['restricted', 'latest', cluster.post, 'procMount'],
+    ['restricted', 'latest', postBefore, 'procMount, forbidden sysctls, runAsNonRoot != true, runAsUser=0']
+  ] as const
+  for (const [index, [level, version, post, expected]] of rows.entries()) {
+    const labels = { 'pod-security.kubernetes.io/enforce': level, 'pod-security.kubernetes.io/enforce-version': version }
+    await post('/api/v1/namespaces', { metadata: { name: `n${index}`, labels } })
+    await post(`/api/v1/namespaces/n${index}/serviceaccounts`, { metadata: { name: 'default' } })
+    const { body } = await post(`/api/v1/namespaces/n${index}/pods`, { metadata, spec })
+    t.equal(body.message?.replace(/^.*": | \(.*?\)/g, ''), expected)
+  }
+})
