@@ -43,6 +43,7 @@ import { volumeExpander } from './storage/expander.js'
 import { storageProtectionController } from './storage/protection.js'
 import { volumeProvisioner } from './storage/provisioner.js'
 import { storageVersionMigrator } from './storage-migration/migrator.js'
+import { unusedClaimController } from './storage/unused-claims.js'
 
 export const controllers: readonly ControllerDefinition[] = [
   deploymentController,
@@ -86,6 +87,7 @@ export const controllers: readonly ControllerDefinition[] = [
   deviceTaintEvictionController,
   cloudNodeController,
   volumeAttacher,
+  unusedClaimController,
   storageProtectionController
 ]
 

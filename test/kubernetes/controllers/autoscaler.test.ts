@@ -21,6 +21,7 @@ function serveScale(cluster: Cluster, load: () => number): void {
       const items = pods().map(({ metadata }) => ({ metadata, containers: [{ name: 'c', usage }] }))
       return answer({ items })
     }
+    if (path.startsWith('/apis/external.metrics.k8s.io/')) return answer({ items: [{ value: String(load()) }] })
     if (!path.endsWith(`/deployments/${name}/scale`)) return undefined
     const key = `apps/deployments/default/${name}`
     const deployment = history.objects.get(key) as unknown as Deployment
@@ -69,4 +70,26 @@ t.test('an autoscaler gives as many pods as the load asks for, within its bounds
     world.run(world.nowMs + 120_000)
     t.equal(changes(), before, `seed ${seed}: it goes quiet`)
   }
+})
+
+t.test('in 1.37 an autoscaler wakes only what it has scaled to zero itself', async t => {
+  const cluster = new Cluster({ seed: 1, manager: { options: { gates: { kubernetesVersion: '1.37' } } } })
+  let load = 0
+  serveScale(cluster, () => load)
+  cluster.create(cluster.deployment(name, { replicas: 1 }))
+  const metrics = [{ type: 'External', external: { metric: { name: 'queue' }, target: { type: 'AverageValue', averageValue: '1' } } }]
+  const spec = { minReplicas: 0, maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name }, metrics }
+  const metadata = { namespace: 'default', name, generation: 1 }
+  cluster.call(client => client.create<HorizontalPodAutoscaler>(resources.horizontalPodAutoscalers, { metadata, spec }))
+  const status = () => cluster.all<HorizontalPodAutoscaler>(resources.horizontalPodAutoscalers)[0]?.status
+  const replicasAt = (reason: string): number | undefined => {
+    cluster.until(reason, () => status()?.conditions?.some(one => one.reason === reason) === true, 400_000)
+    return cluster.all<Deployment>(resources.deployments)[0]?.spec.replicas
+  }
+  t.equal(replicasAt('ScaledToZero'), 0)
+  load = 2
+  t.equal(replicasAt('NotScaledToZero'), 2)
+  cluster.patch(name, { replicas: 0 })
+  t.equal(replicasAt('ScalingDisabled'), 0)
+  t.equal(status()?.observedGeneration, 1)
 })

@@ -7,11 +7,13 @@ import type { HorizontalPodAutoscaler, MetricStatus, Pod, Scale, ScaleTarget } f
 import {
   type Condition,
   formatTime,
+  isConditionTrue,
   matchesLabels,
   milliValue,
   objectKey,
   parseLabelSelector,
   quantity,
+  removeCondition,
   semanticEqual,
   setCondition
 } from '../../object/index.js'
@@ -31,6 +33,7 @@ export const autoscalerController: ControllerDefinition = {
 const everyMs = 15_000 // --horizontal-pod-autoscaler-sync-period
 const triesMax = 5 // When others write the target at the same time.
 const usualTolerance = 0.1 // --horizontal-pod-autoscaler-tolerance
+const belowMin = 'Current number of replicas below Spec.MinReplicas'
 
 interface Scaled {
   readonly resource: Resource<Scale>
@@ -41,15 +44,17 @@ interface Scaled {
 class Look {
   conditions: readonly Condition[]
   metrics: readonly MetricStatus[]
+  observedGeneration: number | undefined
   readonly #nowMs: number
 
   constructor({ status }: HorizontalPodAutoscaler, nowMs: number) {
     this.conditions = status?.conditions ?? []
     this.metrics = status?.currentMetrics ?? [] // Until it is known what there is to be scaled.
+    this.observedGeneration = status?.observedGeneration
     this.#nowMs = nowMs
   }
 
-  say(type: 'AbleToScale' | 'ScalingActive' | 'ScalingLimited', is: boolean, reason: string, message: string): void {
+  say(type: 'AbleToScale' | 'ScalingActive' | 'ScalingLimited' | 'ScaledToZero', is: boolean, reason: string, message: string): void {
     this.conditions = setCondition(this.conditions, { type, status: is ? 'True' : 'False', reason, message }, this.#nowMs)
   }
 }
@@ -95,6 +100,7 @@ class AutoscalerController {
       return 'done'
     }
     look.metrics = []
+    look.observedGeneration = this.#scope.gates.has('HPAGeneration') ? (autoscaler.metadata.generation ?? 0) : undefined
     look.say('AbleToScale', true, 'SucceededGetScale', "the HPA controller was able to get the target's current scale")
     const current = found.scale.spec?.replicas ?? 0
     if (!this.#past.has(key)) {
@@ -119,12 +125,12 @@ class AutoscalerController {
   ): Flow<{ readonly replicas: number; readonly reason: string } | undefined> {
     const { minReplicas = 1, maxReplicas } = autoscaler.spec
     const current = scale.spec?.replicas ?? 0
-    if (current === 0 && minReplicas !== 0) {
+    if (current === 0 && !this.#mayWake(autoscaler)) {
       look.say('ScalingActive', false, 'ScalingDisabled', 'scaling is disabled since the replica count of the target is zero')
       return { replicas: 0, reason: '' }
     }
     if (current > maxReplicas) return { replicas: maxReplicas, reason: 'Current number of replicas above Spec.MaxReplicas' }
-    if (current < minReplicas) return { replicas: minReplicas, reason: 'Current number of replicas below Spec.MinReplicas' }
+    if (current > 0 && current < minReplicas) return { replicas: minReplicas, reason: belowMin }
     const asked = yield* this.#ask(key, autoscaler, scale, look)
     if (asked === undefined) return undefined
     const { replicas, able, limited, past } = pace(
@@ -137,7 +143,23 @@ class AutoscalerController {
     this.#past.set(key, past)
     look.say('AbleToScale', true, able.reason, able.message)
     look.say('ScalingLimited', limited.is, limited.reason, limited.message)
-    return { replicas, reason: asked.replicas > current ? `${asked.name} above target` : 'All metrics below target' }
+    const otherwise = current === 0 ? belowMin : 'All metrics below target'
+    return { replicas: Math.max(replicas, minReplicas), reason: asked.replicas > current ? `${asked.name} above target` : otherwise }
+  }
+
+  /** Whether a target without replicas is scaled up. Since 1.36 it is only if the autoscaler itself scaled it to zero. */
+  #mayWake({ spec, status }: HorizontalPodAutoscaler): boolean {
+    const { gates } = this.#scope
+    if (!gates.has('ScaledToZeroCondition')) return spec.minReplicas === 0
+    return gates.has('HPAScaleToZero') && isConditionTrue(status?.conditions, 'ScaledToZero')
+  }
+
+  #noteZero(look: Look, replicas: number): void {
+    const { gates } = this.#scope
+    if (!gates.has('ScaledToZeroCondition')) return
+    if (!gates.has('HPAScaleToZero')) look.conditions = removeCondition(look.conditions, 'ScaledToZero')
+    else if (replicas === 0) look.say('ScaledToZero', true, 'ScaledToZero', 'the HPA controller scaled the workload to zero')
+    else look.say('ScaledToZero', false, 'NotScaledToZero', 'the HPA controller did not scale the workload to zero')
   }
 
   /** The most that any metric asks for. Of several, those that fail are left out, unless there would be fewer pods then. */
@@ -181,6 +203,7 @@ class AutoscalerController {
   }
 
   #targetOf(key: string, autoscaler: HorizontalPodAutoscaler, scale: Scale, look: Look): Target | undefined {
+    const { ctx, gates } = this.#scope
     const { selector = '' } = scale.status ?? {}
     const refuse = (event: string, reason: string, message: string, told = message): undefined => {
       for (const one of [event, 'FailedComputeMetricsReplicas']) this.#recorder.event(autoscaler, 'Warning', one, message)
@@ -195,12 +218,16 @@ class AutoscalerController {
       ([other, text]) => other !== key && sameNamespace(other, key) && this.#select(autoscaler, text).some(pod => pods.includes(pod))
     )
     if (others.length > 0) {
-      const message = `pods by selector ${selector} are controlled by multiple HPAs: [${[key, ...others.map(([other]) => other)].join(' ')}]`
+      const keys = [key, ...others.map(([other]) => other)]
+      const by = gates.has('AutoscalerMessagesReworded')
+        ? `more than one HPA (e.g. [${keys.slice(0, 2).join(' ')}])`
+        : `multiple HPAs: [${keys.join(' ')}]`
+      const message = `pods by selector ${selector} are controlled by ${by}`
       return refuse('AmbiguousSelector', 'AmbiguousSelector', message)
     }
     const replicas = scale.spec?.replicas ?? 0
     const tolerance = toleranceOf(autoscaler)
-    return { autoscaler, selector, pods, replicas, observed: scale.status?.replicas ?? 0, tolerance, nowMs: this.#scope.ctx.clusterMs }
+    return { autoscaler, selector, pods, replicas, observed: scale.status?.replicas ?? 0, tolerance, nowMs: ctx.clusterMs, gates }
   }
 
   #select({ metadata }: HorizontalPodAutoscaler, text: string): readonly Pod[] {
@@ -247,6 +274,7 @@ class AutoscalerController {
       return false
     }
     look.say('AbleToScale', true, 'SucceededRescale', `the HPA controller was able to update the target scale to ${replicas}`)
+    this.#noteZero(look, replicas)
     this.#recorder.event(autoscaler, 'Normal', 'SuccessfulRescale', `New size: ${replicas}; reason: ${reason}`)
     this.#past.set(key, changed(this.#past.get(key) ?? noPast, replicas - (scale.spec?.replicas ?? 0), clusterMs))
     return true
@@ -266,6 +294,7 @@ class AutoscalerController {
       desiredReplicas: desired ?? desiredReplicas,
       ...(scaled === undefined ? {} : { lastScaleTime: scaled }),
       ...(look.metrics.length === 0 ? {} : { currentMetrics: [...look.metrics] }),
+      ...(look.observedGeneration === undefined ? {} : { observedGeneration: look.observedGeneration }),
       conditions: [...look.conditions]
     }
     if (semanticEqual(status, autoscaler.status)) return

@@ -5,6 +5,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import { type ApiClient, type ApiError, queryText } from '../../client/index.js'
+import type { Gates } from '../../gates/index.js'
 import type { HorizontalPodAutoscaler, MetricAmount, MetricName, MetricSpec, MetricStatus, Pod, ScaleTarget } from '../../kinds/index.js'
 import {
   errors,
@@ -38,6 +39,7 @@ export interface Target {
   readonly observed: number // That there are.
   readonly tolerance: Tolerance
   readonly nowMs: number
+  readonly gates?: Gates
 }
 
 export interface Answer {
@@ -89,7 +91,7 @@ function* askResource(
     const samples = yield* resourceSamples(client, target, name, container)
     const question = { ...target, current: target.replicas, samples, isCpu: name === 'cpu' }
     if (wanted.averageValue !== undefined) proposal = replicasByAmount(question, milliValue(quantity(wanted.averageValue)))
-    else proposal = replicasByShare(question, wanted.averageUtilization ?? 0, () => requestsOf(target.pods, name, container))
+    else proposal = replicasByShare(question, wanted.averageUtilization ?? 0, () => requestsOf(target.pods, name, container, target.gates))
   } catch (error) {
     if (!(error instanceof Fault)) throw error
     throw new Fault(`failed to get ${name} ${byValue ? 'usage' : 'utilization'}: ${error.message}`)
@@ -189,8 +191,10 @@ function* askPods(client: ApiClient, target: Target, { type, pods: metric }: Met
 function* askObject(client: ApiClient, target: Target, { type, object: source }: MetricSpec): Flow<Answer> {
   if (source === undefined) throw new Fault('invalid object metric source: neither a value target nor an average value target was set')
   const { describedObject, metric } = source
-  // Upstream's order of the words: what went wrong stands where the name should.
-  const where = `unable to get metric ${metric.name}: ${describedObject.kind} on ${namespaceOf(target)} ${describedObject.name}/`
+  // Before 1.37, what went wrong stands where the name should.
+  const where = target.gates?.has('AutoscalerMessagesReworded')
+    ? `unable to get metric ${metric.name} on ${describedObject.kind} ${namespaceOf(target)}/${describedObject.name}: `
+    : `unable to get metric ${metric.name}: ${describedObject.kind} on ${namespaceOf(target)} ${describedObject.name}/`
   const { items = [] } = yield* prefixed(where, askCustom(client, target, pathOf(describedObject), metric), '')
   const [value] = items
   if (value === undefined || items.length > 1) {

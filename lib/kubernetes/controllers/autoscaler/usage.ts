@@ -3,6 +3,7 @@
 // Pods that say nothing, or are not ready, never decide: they count so that they pull the answer towards what there is.
 
 import { getOwn } from '../../../runtime/std/index.js'
+import type { Gates } from '../../gates/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { findCondition, isBeingDeleted, milliValue, parseTime, quantity } from '../../object/index.js'
 import { isPodReady } from '../pods/pod-state.js'
@@ -142,13 +143,20 @@ export function replicasByPart(current: number, tolerance: Tolerance, milli: num
 }
 
 /** What each pod requests of a resource: as a whole, if it says so; or all its containers, or the one named. */
-export function requestsOf(pods: readonly Pod[], resource: string, container: string | undefined): ReadonlyMap<string, number> {
+export function requestsOf(
+  pods: readonly Pod[],
+  resource: string,
+  container: string | undefined,
+  gates?: Gates
+): ReadonlyMap<string, number> {
   const requests = new Map<string, number>()
   for (const { metadata, spec } of pods) {
     const { name = '' } = metadata
     const whole = container === undefined ? spec.resources?.requests : undefined
     const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
     const counted = [...spec.containers, ...sidecars].filter(one => container === undefined || one.name === container)
+    if (counted.length === 0 && gates?.has('AutoscalerNamesMissingContainer'))
+      throw new Fault(`container ${container} not found in Pod ${name}`)
     const amounts =
       getOwn(whole, resource) === undefined ? counted.map(one => getOwn(one.resources?.requests, resource)) : [getOwn(whole, resource)]
     if (whole === undefined && amounts.includes(undefined)) {

@@ -43,7 +43,8 @@ import {
   pausedCondition,
   progressing,
   rolloutStatus,
-  withCondition
+  withCondition,
+  withTerminating
 } from './deployment-status.js'
 
 /** A write that failed: the look is given up, and the deployment looked at again. */
@@ -279,13 +280,14 @@ export class Rollout {
   // Status ------------------------------------------------------------------------------------------
 
   *#syncCounts(): Flow<void> {
-    const status = countedStatus(this.#deployment, this.#all, this.#newest(), this.#scope.ctx.clusterMs)
+    const { ctx, gates } = this.#scope
+    const status = withTerminating(countedStatus(this.#deployment, this.#all, this.#newest(), ctx.clusterMs), this.#all, gates)
     if (!semanticEqual(status, this.#deployment.status ?? {})) yield* this.#setStatus(status)
   }
 
   *#syncRollout(): Flow<void> {
-    const { ctx } = this.#scope
-    const status = rolloutStatus(this.#deployment, this.#all, this.#newest(), ctx.clusterMs)
+    const { ctx, gates } = this.#scope
+    const status = withTerminating(rolloutStatus(this.#deployment, this.#all, this.#newest(), ctx.clusterMs), this.#all, gates)
     if (!semanticEqual(status, this.#deployment.status ?? {})) yield* this.#setStatus(status)
     const afterMs = deadlineAfterMs(this.#deployment, status, ctx.clusterMs)
     if (afterMs !== undefined) this.#queue.addAfter(objectKey(this.#deployment.metadata), afterMs, 'cluster')

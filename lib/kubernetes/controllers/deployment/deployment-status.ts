@@ -1,5 +1,6 @@
 // Deployment status: what a deployment says of its rollout: counts, Available, Progressing, ReplicaFailure. Pure; upstream's words.
 
+import type { Gates } from '../../gates/index.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime, parseTime, removeCondition } from '../../object/index.js'
 import { totalAvailable } from './deployment-plan.js'
@@ -69,6 +70,13 @@ export function countedStatus(
     ...(collisionCount === undefined ? {} : { collisionCount }),
     conditions: withCondition(deployment.status?.conditions, available)
   }
+}
+
+/** Adds `terminatingReplicas`, unless a replica set was last synced without counting them. */
+export function withTerminating(status: DeploymentStatus, all: readonly ReplicaSet[], gates: Gates): DeploymentStatus {
+  const isUnknown = ({ status: own }: ReplicaSet): boolean => !!own?.observedGeneration && own.terminatingReplicas === undefined
+  if (!gates.has('DeploymentReplicaSetTerminatingReplicas') || all.some(isUnknown)) return status
+  return { ...status, terminatingReplicas: all.reduce((total, one) => total + (one.status?.terminatingReplicas ?? 0), 0) }
 }
 
 /** The status during and after a rollout: counts, Available, Progressing and ReplicaFailure. */

@@ -158,6 +158,8 @@ class JobController {
     const left = active.length + managed.created - managed.removed
     const ready = Math.min(left, look.ready - managed.readyRemoved)
     const status = { ...job.status, ...suspension, active: left, ready, terminating: look.terminating.length + managed.removed }
+    const isSuspendedNow = isSuspended(job) && suspension.conditions !== undefined
+    if (isSuspendedNow && this.#scope.gates.has('MutableSchedulingDirectivesForSuspendedJobs')) delete status.startTime
     const isCounted = yield* this.#count(stored, look, status, end, record)
     return isCounted && managed.failure === undefined ? 'done' : 'retry'
   }

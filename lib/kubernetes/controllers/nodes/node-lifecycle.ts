@@ -175,8 +175,16 @@ class NodeLifecycleController {
     const { ctx, client } = this.#scope
     const conditions = lostConditions(node, ctx.clusterMs)
     if (conditions === node.status?.conditions) return node
+    if (this.#scope.gates.has('NodeControllerLeaseCircuitBreaker') && !(yield* this.#isLeaseCurrent(node))) return node
     const result = yield* client.updateStatus(resources.nodes, { ...node, status: { ...node.status, conditions: [...conditions] } })
     return result.ok ? result.value : node // The next pass tries again.
+  }
+
+  /** Whether the informer has the node's newest Lease. A watch that lags must not make a node look silent. */
+  *#isLeaseCurrent({ metadata: { name } }: Node): Flow<boolean> {
+    const cached = this.#leases.store.get(`${leaseNamespace}/${name}`)
+    const live = yield* this.#scope.client.get(resources.leases, { namespace: leaseNamespace, name })
+    return live.ok ? live.value.metadata.resourceVersion === cached?.metadata.resourceVersion : live.error.reason === 'NotFound'
   }
 
   // Taints ------------------------------------------------------------------------------------------

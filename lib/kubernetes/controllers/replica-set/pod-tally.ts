@@ -3,8 +3,8 @@
 // It counts by the spec that it was made with: another generation of the replica set needs another tally.
 
 import type { Pod, ReplicaSet } from '../../kinds/index.js'
-import { matchesLabels, type Selector, selectorOf, selectorOfMap } from '../../object/index.js'
-import { availableAtMs, isPodActive, isPodReady } from '../pods/pod-state.js'
+import { isBeingDeleted, matchesLabels, type Selector, selectorOf, selectorOfMap } from '../../object/index.js'
+import { availableAtMs, isPodActive, isPodReady, isPodTerminal } from '../pods/pod-state.js'
 
 export interface PodCounts {
   readonly replicas: number
@@ -22,6 +22,7 @@ export class PodTally {
   readonly #minReadySeconds: number
   readonly #pods = new Map<string | undefined, Pod>() // By name, as they were counted.
   readonly #availableAt = new Map<number, number>() // How many pods are available from each time on. Times are whole seconds.
+  readonly #terminating = new Set<string | undefined>() // By name.
   #unselected = 0
   #fullyLabeled = 0
   #ready = 0
@@ -38,6 +39,11 @@ export class PodTally {
     return this.#pods.size
   }
 
+  /** How many pods are being deleted and have not ended yet. They are not active. */
+  get terminating(): number {
+    return this.#terminating.size
+  }
+
   /** Whether the replica set has a pod to release, or one of these to adopt. */
   hasClaims(orphans: readonly Pod[]): boolean {
     return this.#unselected > 0 || orphans.some(pod => isPodActive(pod) && matchesLabels(this.#selector, pod.metadata.labels))
@@ -45,12 +51,15 @@ export class PodTally {
 
   set(pod: Pod): void {
     this.delete(pod)
+    if (isBeingDeleted(pod) && !isPodTerminal(pod) && matchesLabels(this.#selector, pod.metadata.labels))
+      this.#terminating.add(pod.metadata.name)
     if (!isPodActive(pod)) return
     this.#pods.set(pod.metadata.name, pod)
     this.#count(pod, 1)
   }
 
   delete({ metadata }: Pod): void {
+    this.#terminating.delete(metadata.name)
     const counted = this.#pods.get(metadata.name)
     if (counted === undefined) return
     this.#pods.delete(metadata.name)

@@ -135,6 +135,8 @@ class ReplicasController<T extends ApiObject> {
     const nowMs = ctx.clusterMs
     if (counts.nextAvailableMs !== undefined) this.#queue.addAwaited(key, Math.max(0, counts.nextAvailableMs - nowMs))
     const status = replicaSetStatus({ ...replicaSet, ...(before && { status: before }) }, counts, failure, formatTime(nowMs))
+    if (this.#keeping.resource.kind === 'ReplicaSet' && this.#scope.gates.has('DeploymentReplicaSetTerminatingReplicas'))
+      status.terminatingReplicas = this.#tally(replicaSet).terminating
     if (semanticEqual(before, status)) return true
     const result = yield* client.updateStatus<T>(this.#keeping.resource, { ...owner, status })
     return result.ok || result.error.reason === 'NotFound'

@@ -1,5 +1,6 @@
 // Stateful events: what a StatefulSet's events say of its pods and their claims. Pure. Upstream's stateful_pod_control.go.
 
+import type { Gates } from '../../gates/index.js'
 import type { StatefulSet } from '../../kinds/index.js'
 
 export interface Deed {
@@ -15,8 +16,9 @@ export interface Told {
   readonly message: string
 }
 
-export function tell({ metadata }: StatefulSet, { verb, pod, claim, fault }: Deed): Told {
-  const title = `${verb[0]?.toUpperCase()}${verb.slice(1)}`
+export function tell({ metadata }: StatefulSet, { verb: plain, pod, claim, fault }: Deed, gates?: Gates): Told {
+  const title = `${plain[0]?.toUpperCase()}${plain.slice(1)}`
+  const verb = gates?.has('StatefulSetEventsCapitalized') ? title : plain
   const where = `Pod ${pod} in StatefulSet ${metadata.name}`
   if (fault !== undefined) {
     const what = claim === undefined ? '' : `Claim ${claim} for `

@@ -3,6 +3,7 @@
 // OrderedReady: one step at a time. Pods come in the order of their ordinals, each when all before it are available, and go in the opposite one.
 // Parallel: pods come and go at once. Updates go from the highest ordinal down, one pod at a time, in both.
 
+import type { Gates } from '../../gates/index.js'
 import type { ControllerRevision, Pod, StatefulSet, StatefulSetStatus } from '../../kinds/index.js'
 import { type IntOrString, isBeingDeleted } from '../../object/index.js'
 import { scaled } from '../deployment/rollout-bounds.js'
@@ -16,6 +17,7 @@ export interface StatefulView {
   readonly current: ControllerRevision // What it had before the update that goes on.
   readonly update: ControllerRevision // What it should have.
   readonly nowMs: number
+  readonly gates?: Gates
 }
 
 export type Step =
@@ -91,10 +93,11 @@ function planReplica(view: StatefulView, steps: Step[], pod: Pod | undefined, or
 
 /** The pods that go now, to come back with the new template. */
 function planUpdate(view: StatefulView, places: Places): readonly Pod[] {
-  const { set, update } = view
+  const { set, update, gates } = view
   if (set.spec.updateStrategy?.type === 'OnDelete') return []
   const { partition: from = 0, maxUnavailable } = set.spec.updateStrategy?.rollingUpdate ?? {}
-  if (maxUnavailable !== undefined) return planWideUpdate(view, places, from, maxUnavailable)
+  if (maxUnavailable !== undefined || gates?.has('MaxUnavailableStatefulSet'))
+    return planWideUpdate(view, places, from, maxUnavailable ?? 1)
   for (let index = (set.spec.replicas ?? 1) - 1; index >= from; index--) {
     const pod = places.get(index)
     if (pod === undefined) return []
@@ -111,10 +114,10 @@ function planWideUpdate(view: StatefulView, places: Places, from: number, maxUna
   const room = Math.max(0, Math.max(1, scaled(maxUnavailable, replicas, Math.floor)) - gone)
   const isOld = (pod: Pod | undefined): pod is Pod =>
     pod !== undefined && revisionOf(pod) !== view.update.metadata.name && !isBeingDeleted(pod)
-  return [...places]
-    .flatMap(([index, pod]) => (index >= from && isOld(pod) ? [pod] : []))
-    .reverse()
-    .slice(0, room)
+  const old = [...places].flatMap(([index, pod]) => (index >= from && isOld(pod) ? [pod] : [])).reverse()
+  if (!view.gates?.has('StatefulSetReplacesUnavailable')) return old.slice(0, room)
+  // Replacing an unavailable pod takes nothing away. Only a Parallel set gets here with such pods.
+  return [...old.filter(pod => isUnavailable(view, pod)), ...old.filter(pod => !isUnavailable(view, pod)).slice(0, room)]
 }
 
 /** Below the partition, and where an update has not come yet, a lost pod comes back as it was. */
@@ -142,7 +145,10 @@ function placesOf({ set, pods }: StatefulView): { readonly places: Places; reado
 const isUnavailable = ({ set, nowMs }: StatefulView, pod: Pod): boolean =>
   isBeingDeleted(pod) || !isPodAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs)
 
-export function statefulStatus({ set, pods, current, update, nowMs }: StatefulView, collisionCount: number | undefined): StatefulSetStatus {
+export function statefulStatus(
+  { set, pods, current, update, nowMs, gates }: StatefulView,
+  collisionCount: number | undefined
+): StatefulSetStatus {
   const minReadySeconds = set.spec.minReadySeconds ?? 0
   const ready = pods.filter(pod => pod.status?.phase === 'Running' && isPodReady(pod))
   const ofRevision = ({ metadata }: ControllerRevision): number =>
@@ -160,7 +166,10 @@ export function statefulStatus({ set, pods, current, update, nowMs }: StatefulVi
   }
   const { replicas = 1, updateStrategy } = set.spec
   const counts = [status.updatedReplicas, status.readyReplicas, status.replicas]
-  if (updateStrategy?.type === 'RollingUpdate' && counts.every(count => count === replicas)) {
+  if (
+    (updateStrategy?.type === 'RollingUpdate' || gates?.has('StatefulSetCompletesOnDelete')) &&
+    counts.every(count => count === replicas)
+  ) {
     return { ...status, currentReplicas: status.updatedReplicas, currentRevision: status.updateRevision }
   }
   return status

@@ -74,7 +74,7 @@ class StatefulSetController {
     if (newest === undefined) return 'retry'
     const update = newest.revision
     const current = revisions.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update
-    const view: StatefulView = { set, pods, current, update, nowMs: this.#scope.ctx.clusterMs }
+    const view: StatefulView = { set, pods, current, update, nowMs: this.#scope.ctx.clusterMs, gates: this.#scope.gates }
     const isManaged = yield* this.#manage(view)
     const isTold = yield* this.#updateStatus(view, newest.collisionCount)
     const used = new Set([current.metadata.name, update.metadata.name, ...pods.map(revisionOf)])
@@ -90,9 +90,10 @@ class StatefulSetController {
     const dueMs = nextAvailableMs(pods, set.spec.minReadySeconds ?? 0, nowMs)
     if (dueMs !== undefined) this.#queue.addAwaited(objectKey(set.metadata), dueMs - nowMs)
     const status = statefulStatus(view, collisionCount)
-    // Conditions are written by others. As upstream, they are dropped only when something else changes.
-    const { conditions: _, ...known } = set.status ?? {}
+    // Conditions are written by others. Before 1.37, they are dropped when something else changes.
+    const { conditions, ...known } = set.status ?? {}
     if (semanticEqual(status, known)) return true
+    if (conditions !== undefined && this.#scope.gates.has('StatefulSetKeepsConditions')) status.conditions = conditions
     const result = yield* this.#scope.client.updateStatus(resources.statefulSets, { ...set, status })
     return result.ok || result.error.reason === 'NotFound'
   }
@@ -154,7 +155,7 @@ class StatefulSetController {
   }
 
   #tell(set: StatefulSet, deed: Deed): void {
-    const { type, reason, message } = tell(set, deed)
+    const { type, reason, message } = tell(set, deed, this.#scope.gates)
     this.#recorder.event(set, type, reason, message)
   }
 
