@@ -96,6 +96,7 @@ function handle(state: FakeApiState, request: ApiRequest, nowMs: number): ApiRes
         put(state, at, { ...object, metadata: { ...object.metadata, uid, creationTimestamp: formatTime(nowMs) } }, 'ADDED')
       )
     }
+    case 'PUT': // Kubelets remove no field by it.
     case 'PATCH':
       return patch(state, path.replace(/\/status$/, ''), body, request.contentType ?? '')
     case 'DELETE':

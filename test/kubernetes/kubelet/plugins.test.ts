@@ -4,11 +4,13 @@ import t from 'tap'
 import type { FoldersProtocol } from '../../../lib/io/folders/index.js'
 import type { LocalGrpcProtocol } from '../../../lib/io/local-grpc/index.js'
 import type { TextFile, TextFilesProtocol } from '../../../lib/io/text-files/index.js'
-import type { CSINode, PersistentVolumeClaim } from '../../../lib/kubernetes/kinds/index.js'
+import type { GateChoice } from '../../../lib/kubernetes/gates/index.js'
+import type { CSINode, PersistentVolume, PersistentVolumeClaim } from '../../../lib/kubernetes/kinds/index.js'
 import { cdiEnvironment } from '../../../lib/kubernetes/kubelet/plugins/cdi.js'
 import { csiCodec, csiMethods } from '../../../lib/kubernetes/kubelet/plugins/csi/messages.js'
 import { DevicePool } from '../../../lib/kubernetes/kubelet/plugins/device-plugins/pool.js'
 import { type ClaimName, driverCodec, driverMethods, methodOf } from '../../../lib/kubernetes/kubelet/plugins/dra/messages.js'
+import { attachmentName } from '../../../lib/kubernetes/volumes/index.js'
 import { type Actor, type AnyActor, type Refusal, refuse } from '../../../lib/runtime/actor/index.js'
 import { Cluster, kubeletAddress } from './cluster.js'
 import { simulatedPorts } from './ports.js'
@@ -197,6 +199,7 @@ class VolumeDriver {
   readonly calls: string[] = []
   readonly files = new Map<string, string>()
   published: object = {}
+  volumesMax = 0
 
   answer(path: string, message: Uint8Array): Uint8Array | Refusal {
     const name = path.slice(path.lastIndexOf('/') + 1)
@@ -210,11 +213,14 @@ class VolumeDriver {
     if (volumeId !== undefined) this.calls.push(name)
     if (name === 'NodePublishVolume') this.published = asked
     if (volumeId !== undefined && this.error !== '') return refuse('rpc', this.error)
-    const answers = { NodeGetInfo: { nodeId: 'me' }, NodeGetCapabilities: { capabilities: [{ rpc: { type: 1 } }, { rpc: { type: 3 } }] } }
+    const answers = {
+      NodeGetInfo: { nodeId: 'me', maxVolumesPerNode: this.volumesMax },
+      NodeGetCapabilities: { capabilities: [{ rpc: { type: 1 } }, { rpc: { type: 3 } }] }
+    }
     return csiCodec.encode(called.answer, answers[name as keyof typeof answers] ?? {})
   }
 
-  cluster(): Cluster {
+  cluster(gates: GateChoice = {}): Cluster {
     const local: Actor<LocalGrpcProtocol> = {
       name: 'local-grpc',
       init: () => undefined,
@@ -231,7 +237,7 @@ class VolumeDriver {
       }
     }
     const ports = { ...simulatedPorts().ports, 'local-grpc': () => local as AnyActor, folders: () => folders as AnyActor }
-    const cluster = new Cluster({ ports, args: { root: '/root' } })
+    const cluster = new Cluster({ ports, args: { root: '/root', gates } })
     const spec = { claimRef: { namespace: 'default', name: 'data', uid: 'c' }, csi: { driver: 'd.io', volumeHandle: 'h' } }
     const done = { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' } }
     cluster.call('POST', '/apis/storage.k8s.io/v1/csidrivers', {
@@ -317,6 +323,30 @@ t.test('a driver of volumes that restarts at once stays in the CSINode', async t
   driver.life++
   cluster.pass(5_000)
   t.strictSame(names(), ['d.io'])
+})
+
+t.test('since 1.35 a driver may get tokens as secrets, and change how many volumes the node can have', async t => {
+  const driver = new VolumeDriver()
+  const cluster = driver.cluster({ kubernetesVersion: '1.35' })
+  const storage = '/apis/storage.k8s.io/v1'
+  const count = () => cluster.get<CSINode>(`${storage}/csinodes/worker-1`)?.spec.drivers?.[0]?.allocatable?.count
+  const spec = { tokenRequests: [{ audience: 'a' }], serviceAccountTokenInSecrets: true, nodeAllocatableUpdatePeriodSeconds: 10 }
+  cluster.call('PATCH', `${storage}/csidrivers/d.io`, { spec })
+  driver.use(cluster, 'web')
+  cluster.until('it runs', () => cluster.pod('web')?.status?.phase === 'Running')
+  const { secrets, volumeContext } = driver.published as Record<string, { key: string }[]>
+  t.strictSame([secrets?.map(({ key }) => key), volumeContext], [['csi.storage.k8s.io/serviceAccount.tokens'], []])
+  driver.volumesMax = 3
+  cluster.until('the driver is asked again', () => count() === 3)
+
+  driver.volumesMax = 1
+  cluster.call('PATCH', `${storage}/csidrivers/d.io`, { spec: { attachRequired: true } })
+  const name = attachmentName(cluster.get('/api/v1/persistentvolumes/pv') as PersistentVolume, 'worker-1')
+  const status = { attached: false, attachError: { errorCode: 8 } }
+  cluster.call('POST', `${storage}/volumeattachments`, { metadata: { name }, spec: { attacher: 'd.io' }, status })
+  driver.use(cluster, 'late')
+  cluster.until('the node is full', () => cluster.pod('late')?.status?.phase === 'Failed')
+  t.strictSame([cluster.pod('late')?.status?.reason, count()], ['VolumeAttachmentLimitExceeded', 1])
 })
 
 t.test('which devices of a plugin a container gets', async t => {

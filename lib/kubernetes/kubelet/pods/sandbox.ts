@@ -6,6 +6,7 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { podClaimsOf } from '../../devices/index.js'
 import type { Pod } from '../../kinds/index.js'
+import type { Rejection } from '../admission/predicates.js'
 import { sandboxConfig, unenforced } from '../containers/sandbox-config.js'
 import { findHandler } from '../node/runtime-handlers.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
@@ -28,6 +29,7 @@ export interface PodSandboxOwner {
   readonly containers: { readonly hasRuns: boolean }
   /** What failed can be tried again at once. */
   retry(): void
+  admit(rejection: Rejection): void
 }
 
 export class PodSandbox {
@@ -80,6 +82,8 @@ export class PodSandbox {
     if (!this.#owner.containers.hasRuns && !(yield* this.#chooseRuntime())) return runtimeRetryMs
     // As upstream, volumes come first: a pod that waits for them has no sandbox and no address yet.
     if (this.#volumes !== undefined && !(yield* this.#volumes.mount())) {
+      const { rejection } = this.#volumes
+      if (rejection !== undefined) this.#owner.admit(rejection)
       if (this.#volumes.isWaiting) return attachLookMs
       return Math.min(mountRetryMs.least * 2 ** this.#mountTries++, mountRetryMs.most)
     }

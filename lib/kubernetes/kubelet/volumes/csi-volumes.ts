@@ -3,6 +3,7 @@
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
 import { claimNameOf } from '../../volumes/index.js'
+import type { Rejection } from '../admission/predicates.js'
 import type { PublishedVolume } from '../plugins/csi/csi-drivers.js'
 import type { PodHost } from '../pod-host.js'
 import { type ClaimedVolume, claimedVolume } from './claimed-volume.js'
@@ -28,6 +29,15 @@ export class CsiVolumes {
   /** Some are not attached to the node yet. */
   get isWaiting(): boolean {
     return [...this.#published.values()].some(({ step }) => step === 'attach')
+  }
+
+  /** Present: the pod fails, because the node has no room for one of its volumes. */
+  get rejection(): Rejection | undefined {
+    const names = [...this.#published].flatMap(([name, { step }]) => (step === 'full' ? name : [])).join(' ')
+    if (names === '') return undefined
+    const volumes = `unmounted volumes=[${names}], unattached volumes=[${names}], failed to process volumes=[]`
+    const message = `Node has reached its volume attachment limit, rejecting pod. ${volumes}: context deadline exceeded`
+    return { reason: 'VolumeAttachmentLimitExceeded', message }
   }
 
   /** Undefined: no driver has it. */

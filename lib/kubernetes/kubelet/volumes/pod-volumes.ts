@@ -73,6 +73,10 @@ export class PodVolumes {
     return this.#csi.isWaiting
   }
 
+  get rejection(): CsiVolumes['rejection'] {
+    return this.#csi.rejection
+  }
+
   /** Undefined: they are not mounted yet. */
   get files(): readonly VolumeFiles[] | undefined {
     return this.#files

@@ -154,7 +154,7 @@ type Place = Pick<VolumeFiles, 'name' | 'isNode' | 'nodePath' | 'at' | 'lasts' |
 
 function placeOfDriven(published: PublishedVolume): Pick<Place, 'folder' | 'isNotGiven'> {
   if (published.step === 'done') return { folder: published.folder, isNotGiven: !published.isGivenToGroup }
-  if (published.step === 'attach') throw new Unmountable('')
+  if (published.step === 'attach' || published.step === 'full') throw new Unmountable('')
   const { name, step, fault } = published
   throw new Unmountable(fault, { volume: name, step })
 }

@@ -9,6 +9,7 @@ import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../../runtime/actor/index.js'
 import { decodeBase64, setOwn } from '../../../../runtime/std/index.js'
 import { type ApiClient, type ClientContext, isNotFound, resources } from '../../../client/index.js'
+import type { Gates } from '../../../gates/index.js'
 import type { CSIDriver, SecretReference } from '../../../kinds/index.js'
 import { attachmentName, hexHash, isAttached, uniqueVolumeName } from '../../../volumes/index.js'
 import { requestToken } from '../../inputs/pod-inputs.js'
@@ -25,6 +26,7 @@ import {
   type NodeInfo,
   type VolumeStats
 } from './messages.js'
+import { VolumeLimits } from './volume-limits.js'
 import { capabilityOf, isGivenToGroup, modeFault, orderOf, podFacts, type VolumeOrder, type WantedVolume } from './volume-order.js'
 
 export interface CsiDriversOptions {
@@ -34,6 +36,7 @@ export interface CsiDriversOptions {
   readonly folders: Ref<FoldersProtocol>
   readonly node: string
   readonly root: string
+  readonly gates: Gates
   /** The node's status has something new to say. */
   readonly changed: () => void
 }
@@ -47,6 +50,7 @@ export type PublishedVolume =
       readonly canGrow: boolean
     }
   | { readonly step: 'attach' } // It waits for that.
+  | { readonly step: 'full' } // The node cannot have more volumes attached.
   | { readonly step: 'MountDevice' | 'SetUp'; readonly name: string; readonly fault: string }
 
 /** As it stands in the file. */
@@ -64,6 +68,7 @@ const callTimeoutMs = 120_000 // As upstream's.
 const folderTimeoutMs = 10_000
 const statsTimeoutMs = 5_000
 const busyLookMs = 20
+const resourceExhausted = 8 // gRPC's code.
 const plugin = 'kubernetes.io/csi'
 const decoder = new TextDecoder()
 
@@ -75,6 +80,7 @@ export class CsiDrivers implements PluginHandler {
   readonly #options: CsiDriversOptions
   readonly #calls: PluginCalls
   readonly #entry: CsiNodeEntry
+  readonly #limits: VolumeLimits | undefined
   readonly #endpoints = new Map<string, string>() // By driver.
   readonly #busy = new Set<string>() // Volumes, by their handle.
   readonly #staged = new Set<string>() // Where, in this life.
@@ -83,7 +89,8 @@ export class CsiDrivers implements PluginHandler {
   constructor(options: CsiDriversOptions) {
     this.#options = options
     this.#calls = new PluginCalls(options.local, csiCodec)
-    this.#entry = new CsiNodeEntry(options.client, options.node)
+    this.#limits = options.gates.has('MutableCSINodeAllocatableCount') ? new VolumeLimits(options.ctx, options.client) : undefined
+    this.#entry = new CsiNodeEntry(options.client, options.node, this.#limits !== undefined)
   }
 
   // Drivers ------------------------------------------------------------------------------------------------
@@ -91,15 +98,21 @@ export class CsiDrivers implements PluginHandler {
   *register({ name, endpoint }: Plugin, versions: readonly string[]): Flow<string> {
     if (!versions.some(version => /^v?[01]\./.test(version)))
       return `${plugin}: RegisterPlugin for CSI driver "${name}" failed. None of the versions specified [${versions.join(' ')}] are supported.`
+    const fault = yield* this.#install(name, endpoint)
+    if (fault !== '') return fault
+    this.#endpoints.set(name, endpoint)
+    this.#limits?.start(name, () => this.#install(name, endpoint))
+    return ''
+  }
+
+  *#install(name: string, endpoint: string): Flow<string> {
     const info = yield* this.#calls.ask<NodeInfo>(endpoint, csiMethods.info, {}, callTimeoutMs)
-    if (!info.ok) return info.error.detail
-    const fault = yield* this.#entry.install(name, info.value)
-    if (fault === '') this.#endpoints.set(name, endpoint)
-    return fault
+    return info.ok ? yield* this.#entry.install(name, info.value) : info.error.detail
   }
 
   *gone({ name }: Plugin): Flow<void> {
     this.#endpoints.delete(name)
+    this.#limits?.stop(name)
     yield* this.#entry.uninstall(name)
   }
 
@@ -187,8 +200,8 @@ export class CsiDrivers implements PluginHandler {
     let step: 'MountDevice' | 'SetUp' = order.isPersistent ? 'MountDevice' : 'SetUp'
     try {
       const its = yield* this.#driverOf(order.driver)
-      const context = order.isPersistent && isAttached(its) ? yield* this.#attached(wanted) : {}
-      if (context === undefined) return { step: 'attach' }
+      const context = order.isPersistent && isAttached(its) ? yield* this.#attached(wanted, its) : {}
+      if (typeof context === 'string') return { step: context }
       const can = yield* this.#abilities(order.driver)
       const fsGroup = wanted.pod.spec.securityContext?.fsGroup
       const request = { volumeId: order.handle, publishContext: entriesOf(context), volumeCapability: capabilityOf(order, can, fsGroup) }
@@ -198,8 +211,10 @@ export class CsiDrivers implements PluginHandler {
       step = 'SetUp'
       const fault = modeFault(order, its)
       if (fault !== undefined) throw new Fault(`${plugin}: mounter.SetupAt failed to check volume lifecycle mode: ${fault}`)
-      const attributes = { ...order.attributes, ...(yield* this.#told(wanted, order, its)) }
-      const secrets = yield* this.#secret(order.publishSecret, 'NodePublishSecretRef')
+      const tokens = yield* this.#tokens(wanted, its)
+      const inSecrets = its?.spec.serviceAccountTokenInSecrets === true
+      const attributes = { ...order.attributes, ...(its?.spec.podInfoOnMount && podFacts(wanted.pod, order)), ...(!inSecrets && tokens) }
+      const secrets = [...(yield* this.#secret(order.publishSecret, 'NodePublishSecretRef')), ...(inSecrets ? entriesOf(tokens) : [])]
       yield* this.#note(held)
       yield* this.#makeFolder(parentOf(held.target))
       const all = { ...request, secrets, volumeContext: entriesOf(attributes), readonly: order.isReadOnly }
@@ -254,13 +269,21 @@ export class CsiDrivers implements PluginHandler {
     throw new Fault(found.error.message)
   }
 
-  /** What the attacher says of it; undefined: it is not attached yet. */
-  *#attached({ persistent }: WantedVolume): Flow<Readonly<Record<string, string>> | undefined> {
+  /** What the attacher says of it, or why it is not attached. */
+  *#attached({ persistent }: WantedVolume, its: CSIDriver | undefined): Flow<Readonly<Record<string, string>> | 'attach' | 'full'> {
     if (persistent === undefined) return {}
     const { client, node } = this.#options
     const found = yield* client.get(resources.volumeAttachments, { name: attachmentName(persistent, node) })
-    if (!found.ok || found.value.metadata.deletionTimestamp !== undefined || found.value.status?.attached !== true) return undefined
-    return found.value.status.attachmentMetadata ?? {}
+    if (!found.ok || found.value.metadata.deletionTimestamp !== undefined) return 'attach'
+    const {
+      status,
+      spec: { attacher = '' }
+    } = found.value
+    if (status?.attached === true) return status.attachmentMetadata ?? {}
+    if (status?.attachError?.errorCode !== resourceExhausted || !its?.spec.nodeAllocatableUpdatePeriodSeconds) return 'attach'
+    const endpoint = this.#endpoints.get(attacher)
+    if (endpoint !== undefined) yield* this.#install(attacher, endpoint)
+    return 'full'
   }
 
   *#abilities(driver: string): Flow<ReadonlySet<number>> {
@@ -268,17 +291,16 @@ export class CsiDrivers implements PluginHandler {
     return new Set(capabilities.map(({ rpc }) => rpc?.type ?? 0))
   }
 
-  *#told({ pod }: WantedVolume, order: VolumeOrder, its: CSIDriver | undefined): Flow<Readonly<Record<string, string>>> {
-    const facts = its?.spec.podInfoOnMount === true ? podFacts(pod, order) : {}
+  *#tokens({ pod }: WantedVolume, its: CSIDriver | undefined): Flow<Readonly<Record<string, string>>> {
     const { tokenRequests = [] } = its?.spec ?? {}
-    if (tokenRequests.length === 0) return facts
+    if (tokenRequests.length === 0) return {}
     const tokens: Record<string, object> = {}
     for (const { audience = '', expirationSeconds } of tokenRequests) {
       const token = yield* requestToken(this.#options, pod, audience, expirationSeconds)
       if (token === undefined) throw new Fault(`${plugin}: mounter.SetUpAt failed to get service accoount token attributes: no token`)
       setOwn(tokens, audience, token)
     }
-    return { ...facts, 'csi.storage.k8s.io/serviceAccount.tokens': JSON.stringify(tokens) }
+    return { 'csi.storage.k8s.io/serviceAccount.tokens': JSON.stringify(tokens) }
   }
 
   *#secret(ref: SecretReference | undefined, field: string): Flow<Entries> {

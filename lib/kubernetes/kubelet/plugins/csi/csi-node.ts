@@ -13,8 +13,10 @@ const countMax = 2 ** 31 - 1
 export class CsiNodeEntry {
   readonly #client: ApiClient
   readonly #node: string
+  readonly #isCountMutable: boolean
 
-  constructor(client: ApiClient, node: string) {
+  constructor(client: ApiClient, node: string, isCountMutable: boolean) {
+    this.#isCountMutable = isCountMutable
     this.#client = client
     this.#node = node
   }
@@ -56,7 +58,7 @@ export class CsiNodeEntry {
     return patched.ok ? '' : patched.error.message
   }
 
-  /** Nothing of an entry may change: one that is another is taken out first. */
+  /** An entry is immutable, since 1.35 except for its count: one that differs is taken out first. */
   *#write(driver: string, entry: CSINodeDriver | undefined): Flow<string> {
     let why = ''
     for (let tries = 0; tries < triesMax; tries++) {
@@ -65,7 +67,9 @@ export class CsiNodeEntry {
       const old = found.ok ? (found.value.spec.drivers ?? []) : []
       const known = old.find(({ name }) => name === driver)
       if (entry === undefined ? known === undefined : known !== undefined && isSame(known, entry)) return ''
-      const drivers = known === undefined && entry !== undefined ? [...old, entry] : old.filter(one => one !== known)
+      const drivers = old.filter(one => one !== known)
+      if (entry !== undefined && (known === undefined || (this.#isCountMutable && isSame(uncounted(known), uncounted(entry)))))
+        drivers.push(entry)
       const written = found.ok
         ? yield* this.#client.update(resources.csiNodes, { ...found.value, spec: { drivers } })
         : yield* this.#create(drivers)
@@ -82,6 +86,8 @@ export class CsiNodeEntry {
     return yield* this.#client.create(resources.csiNodes, { metadata: { name: this.#node, ownerReferences: [owner] }, spec: { drivers } })
   }
 }
+
+const uncounted = ({ allocatable: _, ...entry }: CSINodeDriver): CSINodeDriver => entry
 
 function isSame(a: CSINodeDriver, b: CSINodeDriver): boolean {
   const plain = ({ nodeID, allocatable, topologyKeys = [] }: CSINodeDriver): string =>

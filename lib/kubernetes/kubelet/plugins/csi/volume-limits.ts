@@ -1,0 +1,41 @@
+// VolumeLimits: asks CSI drivers again how many volumes the node can have, as often as `nodeAllocatableUpdatePeriodSeconds` of their
+// CSIDriver says (upstream's csi_node_updater.go).
+
+import { type Flow, type Running, sleep } from '../../../../runtime/actor/index.js'
+import { type ApiClient, type ClientContext, resources } from '../../../client/index.js'
+
+/** A changed period is noticed after this time at the latest. */
+const lookMs = 30_000
+
+export class VolumeLimits {
+  readonly #ctx: ClientContext
+  readonly #client: ApiClient
+  readonly #running = new Map<string, Running>() // By driver.
+
+  constructor(ctx: ClientContext, client: ApiClient) {
+    this.#ctx = ctx
+    this.#client = client
+  }
+
+  start(driver: string, refresh: () => Flow<unknown>): void {
+    this.stop(driver)
+    this.#running.set(driver, this.#ctx.run(this.#repeat(driver, refresh)))
+  }
+
+  stop(driver: string): void {
+    this.#running.get(driver)?.cancel()
+    this.#running.delete(driver)
+  }
+
+  *#repeat(name: string, refresh: () => Flow<unknown>): Flow<void> {
+    for (let lastMs = this.#ctx.nowMs; ; ) {
+      const found = yield* this.#client.get(resources.csiDrivers, { name })
+      const seconds = found.ok ? found.value.spec.nodeAllocatableUpdatePeriodSeconds : undefined
+      const leftMs = lastMs + (seconds ?? Number.POSITIVE_INFINITY) * 1000 - this.#ctx.nowMs
+      yield* sleep('real', Math.max(0, Math.min(leftMs, lookMs)))
+      if (leftMs > lookMs) continue
+      yield* refresh()
+      lastMs = this.#ctx.nowMs
+    }
+  }
+}
