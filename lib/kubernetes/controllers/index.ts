@@ -42,8 +42,8 @@ import { ephemeralVolumeController } from './storage/ephemeral-volume.js'
 import { volumeExpander } from './storage/expander.js'
 import { storageProtectionController } from './storage/protection.js'
 import { volumeProvisioner } from './storage/provisioner.js'
-import { storageVersionMigrator } from './storage-migration/migrator.js'
 import { unusedClaimController } from './storage/unused-claims.js'
+import { storageVersionMigrator } from './storage-migration/migrator.js'
 
 export const controllers: readonly ControllerDefinition[] = [
   deploymentController,

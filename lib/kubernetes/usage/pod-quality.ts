@@ -22,7 +22,8 @@ export function podQuality(spec: PodShape): Quality {
 }
 
 /** Of a stored pod. What pod-level resources mean for it depends on the gates at its creation, so its status decides then. */
-export const storedQuality = ({ spec, status }: Pick<PodLike, 'spec' | 'status'>): string => (spec.resources && status?.qosClass) || podQuality(spec)
+export const storedQuality = ({ spec, status }: Pick<PodLike, 'spec' | 'status'>): string =>
+  (spec.resources && status?.qosClass) || podQuality(spec)
 
 function amounts(resources: Amounts | undefined): Map<string, Quantity> {
   const found = new Map<string, Quantity>()

@@ -4,7 +4,7 @@
 
 import type { Container, Pod } from '../../kinds/index.js'
 import { quantity, unitValue } from '../../object/index.js'
-import { storedQuality, podRequests } from '../../usage/index.js'
+import { podRequests, storedQuality } from '../../usage/index.js'
 import { isSidecar } from '../container-view.js'
 
 const guaranteed = -997
