@@ -2,17 +2,19 @@
 //
 // Nothing that was drawn is stored, so no server calls an address that was drawn. A real server calls the webhooks it has: give it none.
 
-import type { Kind } from '../../lib/kubernetes/kinds/index.js'
+import { apiVersionOf, type Kind } from '../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../lib/runtime/std/index.js'
-import { bases, Mutator } from '../kubernetes/kinds/drawn.js'
-import { kindOf } from '../kubernetes/kinds/kind-of.js'
+import { basesOf, Mutator, modelsOf } from '../kubernetes/kinds/drawn.js'
 import type { Report } from './report.js'
 import { onBoth, type Pair, type Server } from './server.js'
 import { briefly, collectionOf } from './stage.js'
+import { kinds, version } from './version.js'
 
 const together = 8
 const namespace = 'compare'
+
+const kindOf = (apiVersion: string, name: string) => kinds.find(kind => kind.kind === name && apiVersionOf(kind) === apiVersion)
 
 export interface Drawing {
   readonly count: number
@@ -26,9 +28,11 @@ export async function compareDrawn(servers: Pair<Server>, report: Report, { coun
   await create('/api/v1/namespaces', { metadata: { name: namespace } })
   // Pods need one; a server without controllers makes none.
   await create(`/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name: 'default' }, automountServiceAccountToken: false })
-  const drawn = bases.filter(({ apiVersion, kind }) => kindOf(apiVersion, kind) !== undefined && (only === undefined || kind === only))
+  const drawn = basesOf(version).filter(
+    ({ apiVersion, kind }) => kindOf(apiVersion, kind) !== undefined && (only === undefined || kind === only)
+  )
   if (drawn.length === 0) throw new Error(`--kind: no kind is called ${only}`)
-  const mutator = new Mutator(seededRandom(seed))
+  const mutator = new Mutator(seededRandom(seed), modelsOf(version))
   const compare = async ({ apiVersion, kind, ...fields }: ApiObject): Promise<void> => {
     const served = kindOf(apiVersion, kind) as Kind
     const change = mutator.change({ ...fields, metadata: { name: 'x' } }, { ref: served.schemaName }) as object

@@ -13,14 +13,13 @@ export const modelsOf = (version: KubernetesVersion): Record<string, Schema> =>
 export const models = modelsOf('1.34')
 
 const directory = 'test/kubernetes/kinds/rules'
-/** At least one right object of every kind, as 1.34 has it. */
-export const bases = readdirSync(directory).flatMap(name =>
-  [
-    ...readFileSync(join(directory, name), 'utf8')
-      .replace(/^version .*/ms, '')
-      .matchAll(/^base (.+)$/gm)
-  ].map(([, text = '']) => parse(text) as ApiObject)
-)
+/** Returns at least one right object of every kind of that version. */
+export const basesOf = (version: KubernetesVersion): ApiObject[] =>
+  readdirSync(directory)
+    .flatMap(name => readFileSync(join(directory, name), 'utf8').split(/^(?=version )/m))
+    .filter(part => (/^version (\S+)/.exec(part)?.[1] ?? '') <= version)
+    .flatMap(part => [...part.matchAll(/^base (.+)$/gm)].map(([, text = '']) => parse(text) as ApiObject))
+export const bases = basesOf('1.34')
 
 const texts = [
   '',
@@ -53,14 +52,16 @@ const keys = ['', 'a', 'a.b/c', 'cpu', 'memory', 'example.com/gpu', 'hugepages-2
 
 export class Mutator {
   readonly #random: Random
+  readonly #models: typeof models
 
-  constructor(random: Random) {
+  constructor(random: Random, known = models) {
+    this.#models = known
     this.#random = random
   }
 
   /** A value in place of the given one, of the right type nearly always. */
   change(value: unknown, given: Schema | undefined, depth = 0): unknown {
-    const schema = given?.ref === undefined ? given : models[given.ref]
+    const schema = given?.ref === undefined ? given : this.#models[given.ref]
     if (schema === undefined || this.#odds(0.03)) return this.#of(strangers)
     if (value === undefined || depth > 12) return this.#make(schema, depth)
     if (Array.isArray(value)) return this.#changeList(value, schema, depth)

@@ -1,7 +1,16 @@
 // The history of gates: what each version has on, and what users may change there.
 
+import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { decideGates, gatesOf, kubernetesVersions, parseVersion, switchesOf, upgradeRefusal } from '../../../lib/kubernetes/gates/index.js'
+import {
+  decideGates,
+  gateNames,
+  gatesOf,
+  kubernetesVersions,
+  parseVersion,
+  switchesOf,
+  upgradeRefusal
+} from '../../../lib/kubernetes/gates/index.js'
 
 t.test('versions as people write them', async t => {
   for (const text of ['1.36', 1.36, 'v1.36', 'V1.36.2', ' 1.36.x\r']) t.equal(parseVersion(text), '1.36')
@@ -35,4 +44,12 @@ t.test('what each version says about a switch', async t => {
 
 t.test('data of a version that this kabuki lacks is refused', async t => {
   t.match(upgradeRefusal('1.99', '1.99'), /install a newer kabuki/)
+})
+
+t.test('the manual names every gate that can be switched', async t => {
+  const page = readFileSync('docs/versions.md', 'utf8')
+  t.strictSame(
+    gateNames.filter(name => !page.includes(`\`${name}\``)),
+    []
+  )
 })
