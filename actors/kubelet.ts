@@ -396,6 +396,4 @@ function logOf(
   return 'id' in run ? worker.runtime.logOf(run.id) : refuse('bad request', run.fault)
 }
 
-function logOptions({ namespace: _namespace, pod: _pod, container: _container, previous: _previous, ...options }: LogQuery): LogOptions {
-  return options
-}
+const logOptions = ({ namespace: _, pod: _pod, container: _container, previous: _previous, ...options }: LogQuery): LogOptions => options

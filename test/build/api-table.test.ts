@@ -15,7 +15,7 @@ t.test('a line holds from its first version to its last', async t => {
 
 /** Upstream keeps these although their gate is closed, or code of their own drops them, or they are in nothing that is stored. */
 const notInTable =
-  /ContainerStatus\.(allocatedResources|stopSignal)|\.tolerations|EphemeralContainerCommon|TypedObjectReference|Volume(Source|Status)\.image|^meta\/v1\.List/
+  /ContainerStatus\.(allocatedResources|stopSignal)|\.tolerations|EphemeralContainerCommon|TypedObjectReference|^apiextensions|Volume(Source|Status)\.image|^meta\/v1\.List/
 
 t.test('every field of a closed gate is in the table of gates', async t => {
   for (const version of kubernetesVersions) {

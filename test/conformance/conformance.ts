@@ -14,8 +14,8 @@ import { kubectlEnv, portStart, run, TestCluster } from '../e2e/cluster.js'
 
 const together = 12
 const serialClusters = 3
-/** A process of e2e.test takes a second of the processor to start, so it runs several specs in a row. */
-const specsPerProcess = 5
+/** A process of e2e.test takes seconds of the processor to start, so it runs several specs in a row. */
+const specsPerProcess = 12
 const processTimeoutMs = 3_600_000
 /** These wait for minutes. They begin first, each in a process of its own. */
 const slow = /\[Slow\]|CronJob should (schedule|replace)|Probing container should (\*not\* be|have monotonically)/
@@ -41,7 +41,7 @@ let hasEnded = false
 const serial = specs.filter(spec => spec.includes('[Serial]'))
 const others = specs.filter(spec => !serial.includes(spec))
 const alone = others.filter(spec => slow.test(spec)).map(spec => [spec])
-const serialBatches = batchesOf(serial, 2)
+const serialBatches = batchesOf(serial, 4)
 await Promise.all([
   runAll(0, together, [
     ...alone,

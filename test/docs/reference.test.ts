@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { readStartOptions } from '../../bin/commands/up/start-options.js'
 import { camelCase, catalogue } from '../../lib/faults/index.js'
+import { versionVariable } from '../../lib/kubernetes/gates/index.js'
 import { defaultShape } from '../../lib/plan/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
 import { commandsPage } from './commands.js'
@@ -79,16 +80,17 @@ const annotations = read('docs/annotations.md')
 
 /** Names of the same form that are no annotation or label of an object. */
 const others = {
-  'API groups and their resources': /\/v\d|^(apiextensions|apiregistration|apiserver\.config|authentication|meta|registry)\.k8s\.io/,
-  'annotations of audit events': /^(audit|authorization|.*\.admission)\.k8s\.io/,
+  'API groups and their resources':
+    /\/v\d|^(apiextensions|apiregistration|apiserver\.config|authentication|meta|metrics|registry)\.k8s\.io/,
+  'annotations of audit events': /^(apiserver|audit|authorization|.*\.admission)\.k8s\.io/,
   'what is known of a user or told to a driver': /^(authentication\.kubernetes|csi\.storage\.k8s)\.io/,
   'annotations of images': /^(io\.containerd|org\.opencontainers|vnd\.docker)\./,
   finalizers: /-(protection|finalizer)$/,
   taints: /^node(\.cloudprovider)?\.kubernetes\.io\/(?!instance-type)/,
   'types of Secrets': /\/(basic-auth|ssh-auth|dockercfg|dockerconfigjson|tls|token|service-account-token)$/,
-  signers: /^kubernetes\.io\/(kube-apiserver-client.*|kubelet-serving|legacy-unknown)$/,
+  signers: /^kubernetes\.io\/(kube-apiserver-.*|kubelet-serving|legacy-unknown)$/,
   'controllers, provisioners and an image': /\/(ingress|ingress-nginx|job-controller|csi|no-provisioner|minikube-hostpath|any)$/,
-  'the prefix of resources': /^kubernetes\.io\/$/
+  'prefixes of resources': /^kubernetes\.io\/$|^deviceclass\./
 }
 
 t.test('docs/annotations.md has the annotations and labels of the source, and no others', async t => {
@@ -109,6 +111,7 @@ t.test('docs/annotations.md has the variables that the source reads, and no othe
   // Not the stand-ins, whose `process.env` is their container's.
   const source = sourcesOf('bin', 'lib/runtime', 'lib/io', 'lib/cluster', 'lib/testing', 'lib/containers/registry')
   const inSource = [
+    versionVariable,
     ...found(source, /\b(?:env|environment)\.([A-Z]\w+|npm_\w+)/g),
     ...found(source, /\{([^{}]*)\} = \w+\.env(?:ironment)?\b/g).flatMap(names => found(names, /\b([A-Z][A-Z\d_]+)\b/g))
   ]

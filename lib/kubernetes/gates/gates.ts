@@ -36,13 +36,6 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
     ]
   },
   AuthorizePodWebsocketUpgradeCreatePermission: { switches: 'off' },
-  CRDObservedGenerationTracking: {
-    switches: 'always',
-    fields: [
-      'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionCondition.observedGeneration',
-      'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionStatus.observedGeneration'
-    ]
-  },
   CSIServiceAccountTokenSecrets: { switches: 'off', fields: ['storage.v1.CSIDriverSpec.serviceAccountTokenInSecrets'] },
   CSIVolumeHealth: {
     fields: ['core.v1.PersistentVolumeClaimStatus.healthStatus', 'core.v1.PodStatus.volumeHealth', 'storage.v1.CSINodeStatus.storageHealth']
@@ -196,9 +189,7 @@ export const gateNames = (Object.keys(gates) as GateName[]).filter(name => gates
 
 /** The gate of each gated field, by its model and name: `io.k8s.api.core.v1.PodSpec.hostnameOverride`. */
 export const gatedFields: ReadonlyMap<string, string> = new Map([
-  ...Object.entries(gates).flatMap(([gate, { fields = [] }]) =>
-    fields.map(field => [field.startsWith('io.k8s.') ? field : `io.k8s.api.${field}`, gate] as const)
-  ),
+  ...Object.entries(gates).flatMap(([gate, { fields = [] }]) => fields.map(field => [`io.k8s.api.${field}`, gate] as const)),
   // No gate opens this field: v1 has it only for what older versions said.
   ['io.k8s.api.discovery.v1.Endpoint.deprecatedTopology', 'topology']
 ])
