@@ -132,6 +132,16 @@ export const known: readonly Known[] = [
     why: "both forbid claims in a pod's own resources; upstream also reports what is wrong inside them"
   },
   {
+    at: /^(addresses|drawn: (Node|StorageClass))/,
+    is: /^faults\[.*(must be (a valid IP|an IPv4) address\]: absent \| |podCIDRs: Internal error|allowedTopologies.*Duplicate value: "")/,
+    why: 'both reject a malformed address, CIDR or topology for the same reason; one of them adds a second fault that follows from it'
+  },
+  {
+    at: /^deletions/,
+    is: /^body\.message: "couldn't get version.* \| "the object provided is unrecognized/,
+    why: 'both reject a malformed body with 400 and the same cause; kabuki also says what the body should have been'
+  },
+  {
     is: /^order: /,
     why: "upstream tells some faults twice, and those of labels in the order of Go's maps, which changes with each request"
   },
@@ -179,7 +189,7 @@ export const known: readonly Known[] = [
     why: "a forbidden change is shown by the fields that a user writes, not as a diff of Go's internal structs"
   },
   {
-    is: /(unbound immediate PersistentVolumeClaims|to create the persistentvolumeclaim "[\w-]+")\. (not found|no new claims)/,
+    is: /(unbound immediate PersistentVolumeClaims|to create the persistentvolumeclaim "[\w-]+")\. (not found|no new claims|preemption: )/,
     why: 'upstream ends these messages with an internal error of its preemption, "not found"; kabuki says what preemption found'
   }
 ]
