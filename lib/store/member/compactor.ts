@@ -24,6 +24,8 @@ export class Compactor {
   readonly #options: CompactorOptions
   /** The newest revision at the last call of `compactOld`. */
   #oldRevision = 0
+  /** What was old at that call, and the term in which this member has proposed to compact it. */
+  #due = { revision: 0, term: 0 }
   /** The newest revision at that cluster time. */
   #aging = { revision: 0, clusterMs: 0 }
   /** What `compactExcess` has proposed last. */
@@ -36,15 +38,24 @@ export class Compactor {
 
   /** The member calls this after each `everyMs` of real time. */
   compactOld(replica: Replica): void {
-    const { mvcc, raft } = replica
-    if (raft.isLeader && this.#oldRevision > mvcc.compactRevision) enterUnasked(replica, { type: 'compact', revision: this.#oldRevision })
-    this.#oldRevision = mvcc.revision
+    this.#due = { revision: this.#oldRevision, term: 0 }
+    this.#oldRevision = replica.mvcc.revision
+    if (replica.raft.isLeader) this.#compactDue(replica)
+  }
+
+  /** If the time came during an election, the next leader catches up. Clients count on history to end after two intervals. */
+  #compactDue(replica: Replica): void {
+    const { revision, term } = this.#due
+    if (revision <= replica.mvcc.compactRevision || term === replica.raft.term) return
+    this.#due.term = replica.raft.term
+    enterUnasked(replica, { type: 'compact', revision })
   }
 
   /** The member calls this after each batch. */
   compactExcess(replica: Replica, clusterMs: number): void {
     const { mvcc, raft, quota } = replica
     if (!raft.isLeader) return
+    this.#compactDue(replica)
     this.#compactAged(replica, clusterMs)
     const known = Math.max(mvcc.compactRevision, this.#proposed)
     let revision = mvcc.revision - known > historyRevisionsMax ? mvcc.revision - historyRevisionsKept : 0

@@ -1,6 +1,7 @@
 // History does not pile up when the cluster's clock runs ahead of real time.
 
 import t from 'tap'
+import { Compactor } from '../../../lib/store/member/compactor.js'
 import type { StoreStatus } from '../../../lib/store/member/index.js'
 import { Bench, self } from './bench.js'
 
@@ -30,3 +31,23 @@ for (const { title, writes, stepMs, args, kept } of cases)
     const { revision, compactRevision } = bench.answer(bench.put('status', undefined)) as StoreStatus
     t.equal(Math.min(writes, revision - compactRevision + 1), kept)
   })
+
+t.test('a compaction that falls into an election is made by the next leader, once', async t => {
+  const proposed: object[] = []
+  const replica: any = {
+    mvcc: { revision: 7, compactRevision: 0, keyspace: { logBytes: 0 } },
+    raft: { isLeader: false, term: 1 },
+    quota: { bytesMax: 0 },
+    commands: { add: (_, command) => proposed.push(command) },
+    pending: new Map()
+  }
+  const compactor = new Compactor({})
+  compactor.compactOld(replica)
+  replica.mvcc.revision = 9
+  compactor.compactOld(replica)
+  t.strictSame(proposed, [])
+  replica.raft = { isLeader: true, term: 2 }
+  compactor.compactExcess(replica, 0)
+  compactor.compactExcess(replica, 0)
+  t.strictSame(proposed, [{ type: 'compact', revision: 7 }])
+})
