@@ -1,13 +1,8 @@
-// GateChoice: what somebody wants on or off, as `--feature-gates` and `--runtime-config` of kube-apiserver take it, and what becomes of it here.
+// GateChoice: the version that somebody wants, and what on or off, as `--feature-gates` and `--runtime-config` of kube-apiserver take it.
 //
-// Nothing is taken and ignored. What upstream refuses and what would have no effect here are told apart: suites that start a kube-apiserver
-// pass flags on that they can do without.
+// It is apart from the tables of gates, which the playground loads only with its cluster.
 
-import { setOwn } from '../../runtime/std/index.js'
-import { changes } from './changes.js'
-import { type Feature, type Gates, gateNames, gates } from './gates.js'
-import { allGates, type GateName, type GateState, stateOf } from './state.js'
-import { defaultVersion, type KubernetesVersion, kubernetesVersions, minorOf } from './versions.js'
+import { defaultVersion, type KubernetesVersion } from './versions.js'
 
 /** `{ ImageVolume: true }` */
 export type Switches = Readonly<Record<string, boolean>>
@@ -19,145 +14,13 @@ export interface GateChoice {
   readonly runtimeConfig?: Switches
 }
 
-type Choice = Required<GateChoice>
-
-export interface Decision {
-  /** Of the gates that can be switched, those that are open. */
-  readonly open: readonly GateName[]
-  /** What upstream refuses, in its words. */
-  readonly refused: readonly string[]
-  /** What upstream takes, and what has no effect here: why. */
-  readonly idle: readonly string[]
-  /** The choice without what has no effect. */
-  readonly effective: Choice
-}
-
-const stageSwitches: Readonly<Partial<Record<GateState['stage'], string>>> = { alpha: 'AllAlpha', beta: 'AllBeta' }
-const versionsOf: Readonly<Record<string, RegExp>> = { 'api/all': /./, 'api/beta': /beta/, 'api/alpha': /alpha/ }
-
 /** Returns only what decides the gates, with its defaults. */
-export const choiceOf = ({ kubernetesVersion = defaultVersion, featureGates = {}, runtimeConfig = {} }: GateChoice): Choice => ({
+export const choiceOf = ({
+  kubernetesVersion = defaultVersion,
+  featureGates = {},
+  runtimeConfig = {}
+}: GateChoice): Required<GateChoice> => ({
   kubernetesVersion,
   featureGates,
   runtimeConfig
 })
-
-/** The thousands of kubelets of a thread share one set. */
-let last: { readonly key: string; readonly open: Gates } | undefined
-
-/** Returns the features of a cluster that is started with this choice. */
-export function gatesOf(given: GateChoice = {}): Gates {
-  const choice = choiceOf(given)
-  const key = JSON.stringify(choice)
-  if (last?.key === key) return last.open
-  const versions = kubernetesVersions.filter(version => minorOf(version) <= minorOf(choice.kubernetesVersion))
-  const changed = Object.entries(changes).flatMap(([name, since]) => (versions.includes(since) ? (name as Feature) : []))
-  last = { key, open: new Set([...versions, ...changed, ...allGates.filter(name => isOpen(name, choice))]) }
-  return last.open
-}
-
-export function decideGates(given: GateChoice): Decision {
-  const choice = choiceOf(given)
-  const idle: string[] = []
-  const withEffect = (switches: Switches, whyIdle: typeof idleGate): Switches =>
-    Object.fromEntries(
-      Object.entries(switches).filter(([name, isOn]) => {
-        const why = whyIdle(name, isOn, choice)
-        if (why !== undefined) idle.push(why)
-        return why === undefined
-      })
-    )
-  const effective = {
-    ...choice,
-    featureGates: withEffect(choice.featureGates, idleGate),
-    runtimeConfig: withEffect(choice.runtimeConfig, idleVersion)
-  }
-  const switched = Object.entries(choice.featureGates)
-  const refused = switched.flatMap(([name, isOn]) => refusalOf(name, isOn, choice.kubernetesVersion) ?? [])
-  if (switched.length > 0) refused.push(...unmetNeeds(choice))
-  return { open: gateNames.filter(name => isOpen(name, choice)), refused, idle, effective }
-}
-
-const isFixed = ({ stage, isLocked }: GateState): boolean => isLocked || stage === 'removed'
-
-/** Whether upstream would have it on. */
-function isWanted(name: string, state: GateState | undefined, { featureGates }: Choice): boolean {
-  if (state === undefined || isFixed(state)) return state?.isOn ?? false
-  return featureGates[name] ?? featureGates[stageSwitches[state.stage] ?? name] ?? state.isOn
-}
-
-const canSwitch = (name: GateName, { isOn }: GateState): boolean =>
-  gates[name]?.switches === 'always' || (gates[name]?.switches === 'off' && isOn)
-
-function isOpen(name: GateName, choice: Choice): boolean {
-  const state = stateOf(name, choice.kubernetesVersion)
-  if (state === undefined || !canSwitch(name, state)) return state?.isOn ?? false
-  return isWanted(name, state, choice) && (state.isOn || isServed(gates[name]?.version, choice.runtimeConfig))
-}
-
-/** What is named counts more than its stage. */
-function isServed(version: string | undefined, config: Switches): boolean {
-  if (version === undefined) return true
-  return config[version] ?? Object.entries(versionsOf).some(([name, pattern]) => config[name] === true && pattern.test(version))
-}
-
-function refusalOf(name: string, isOn: boolean, version: KubernetesVersion): string | undefined {
-  if (Object.values(stageSwitches).includes(name)) return undefined
-  const state = stateOf(name, version)
-  if (state?.stage === 'removed') return `unrecognized feature gate: ${name} (Kubernetes ${version} no longer has it)`
-  if (state !== undefined)
-    return state.isLocked && state.isOn !== isOn ? `cannot set feature gate ${name} to ${isOn}, feature is locked to ${!isOn}` : undefined
-  const first = kubernetesVersions.find(later => stateOf(name, later) !== undefined)
-  return `unrecognized feature gate: ${name}${first === undefined ? '' : ` (it is new in Kubernetes ${first})`}`
-}
-
-function unmetNeeds(choice: Choice): string[] {
-  const isOn = (name: string): boolean => isWanted(name, stateOf(name, choice.kubernetesVersion), choice)
-  return allGates.filter(isOn).flatMap(name => {
-    const missing = stateOf(name, choice.kubernetesVersion)?.needs.filter(needed => !isOn(needed)) ?? []
-    return missing.length === 0 ? [] : `${name} is enabled, but depends on features that are disabled: [${missing.join(' ')}]`
-  })
-}
-
-function idleGate(given: string, isOn: boolean, choice: Choice): string | undefined {
-  const [name, state] = [given as GateName, stateOf(given, choice.kubernetesVersion)]
-  if (state === undefined || isFixed(state) || isOpen(name, choice) === isOn) return undefined
-  if (canSwitch(name, state)) return `feature gate ${name} needs --runtime-config ${gates[name]?.version}=true`
-  const other = kubernetesVersions.find(version => stateOf(name, version)?.isOn === true)
-  if (isOn && other !== undefined)
-    return `feature gate ${name} is always off in kabuki's ${choice.kubernetesVersion}: --kubernetes-version ${other} has it on`
-  return `feature gate ${name} is always ${isOn ? 'off' : 'on'} in kabuki`
-}
-
-function idleVersion(name: string, isOn: boolean, choice: Choice): string | undefined {
-  if (Object.hasOwn(versionsOf, name)) return undefined
-  const behind = gateNames.filter(gate => gates[gate]?.version === name)
-  if (behind.length === 0) return isOn ? undefined : `kabuki always serves what it has of ${name}`
-  if (!isOn) return undefined
-  if (behind.every(gate => stateOf(gate, choice.kubernetesVersion)?.isOn))
-    return `kabuki's ${choice.kubernetesVersion} does not serve ${name}: its kinds are served as v1`
-  return behind.some(gate => isOpen(gate, choice)) ? undefined : `${name} needs --feature-gates ${behind.join(' or ')}=true`
-}
-
-/** As they are if nobody says anything. */
-export const defaultGates: Gates = /* @__PURE__ */ gatesOf()
-
-// As Go reads them.
-const trues = ['1', 't', 'T', 'true', 'TRUE', 'True']
-const falses = ['0', 'f', 'F', 'false', 'FALSE', 'False']
-
-/** `A=true,B=false`. Throws an Error in upstream's words (component-base's MapStringBool). `unsaid`: what a name without a value means. */
-export function switchesOf(text: string, unsaid?: 'true'): Switches {
-  const switches: Record<string, boolean> = {}
-  for (const one of text.split(',').map(part => part.trim())) {
-    if (one === '') continue
-    const at = one.indexOf('=')
-    const name = at < 0 ? one : one.slice(0, at).trim()
-    const value = at < 0 ? unsaid : one.slice(at + 1).trim()
-    if (value === undefined) throw new Error(`missing bool value for ${name}`)
-    if (!trues.includes(value) && !falses.includes(value))
-      throw new Error(`invalid value of ${one}, err: strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`)
-    setOwn(switches, name, trues.includes(value))
-  }
-  return switches
-}

@@ -1,6 +1,7 @@
 // gates: which features of Kubernetes are on.
 
-export { choiceOf, decideGates, defaultGates, type GateChoice, gatesOf, type Switches, switchesOf } from './choice.js'
+export { choiceOf, type GateChoice, type Switches } from './choice.js'
+export { decideGates, defaultGates, gatesOf, switchesOf } from './decision.js'
 export { type Feature, type Gates, gatedFields, gateNames, versionOf } from './gates.js'
 export { allGates, type GateName, stateOf } from './state.js'
 export { upgradeRefusal, versionKey } from './upgrade.js'
