@@ -41,7 +41,8 @@ interface Known {
 }
 
 function knownWith(users: readonly Plugin[], gates: Gates): Known {
-  const byName = new Map([...defaultPlugins, ...users].map(plugin => [plugin.name, plugin]))
+  const own = defaultPlugins.filter(({ gate }) => gate === undefined || gates.has(gate))
+  const byName = new Map([...own, ...users].map(plugin => [plugin.name, plugin]))
   const names = ['SchedulingGates', 'PrioritySort', ...byName.keys(), 'DefaultPreemption', 'DefaultBinder']
   return { gates, byName, defaults: names.map(name => ({ name, weight: byName.get(name)?.weight })) }
 }

@@ -43,6 +43,8 @@ export interface Plugin {
   readonly filter?: (pod: PodInfo, cluster: Cluster) => FilterStart | undefined
   readonly score?: (pod: PodInfo, cluster: Cluster, nodes: readonly NodeInfo[]) => NodeScorer | undefined
   readonly weight?: number // Of its score.
+  /** It exists only in clusters that have this feature. */
+  readonly gate?: Feature
   /** It scores only in clusters that have this feature. */
   readonly scoreGate?: Feature
   /** Of DynamicResources: how long devices may take to get ready. */

@@ -1,5 +1,5 @@
 // NodeDeclaredFeatures: a pod goes only to a node whose kubelet declares the features that it needs. Only a rule that restarts all
-// containers needs one, and no pod has such a rule before nodes declare features.
+// containers needs one.
 
 import { mayRestartAll } from '../../kinds/index.js'
 import type { NodeFacts } from '../framework/node-info.js'
@@ -10,6 +10,7 @@ const isAble = ({ features }: NodeFacts): boolean => features?.includes('Restart
 
 export const nodeDeclaredFeatures: Plugin = {
   name: 'NodeDeclaredFeatures',
+  gate: 'NodeDeclaredFeatures',
   filter: ({ pod }) => (mayRestartAll(pod.spec) ? { filter: node => (isAble(node.facts) ? undefined : lacking) } : undefined),
   helpedBy: event => becameFit(event, isAble)
 }
