@@ -155,7 +155,9 @@ t.test('whatever is refused is tried again, and comes out the same', async t => 
   for (const [code, reason, message] of refusals) {
     const refuse = ({ history, world }: Cluster): void => {
       const body = encode({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message })
-      history.intercept = ({ method }) => (method !== 'GET' && world.random() < 0.3 ? { status: code, body } : undefined)
+      // A node that fails to renew its Lease several times in a row rightly loses its pods.
+      history.intercept = ({ method, path }) =>
+        method !== 'GET' && !path.includes('/kube-node-lease/') && world.random() < 0.3 ? { status: code, body } : undefined
     }
     t.strictSame(outcome(refuse), usual, reason)
   }

@@ -52,6 +52,7 @@ t.test('what is damaged is refused, whatever it is', async t => {
   const random = seededRandom(firstSeed)
   let refused = 0
   for (const { group, version, kind, schemaName } of Object.values(names)) {
+    if (models[schemaName] === undefined) continue // A kind of a later version.
     const bytes = form.write(examples.object(group === '' ? version : `${group}/${version}`, kind, schemaName)) as Uint8Array
     for (let trial = 0; trial < 20; trial++) {
       const damaged = bytes.slice(0, trial % 2 === 0 ? undefined : integerBelow(random, bytes.length))
