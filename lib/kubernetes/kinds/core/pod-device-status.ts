@@ -11,8 +11,10 @@ const messageBytesMax = 1024
 export function checkDeviceStatuses(faults: Faults, pod: Pod): void {
   const { status = {} } = pod
   faults.within('extendedResourceClaimStatus', status.extendedResourceClaimStatus, checkExtendedClaim, pod)
-  faults.each('containerStatuses', status.containerStatuses, checkHealth, pod)
-  faults.each('initContainerStatuses', status.initContainerStatuses, checkHealth, pod)
+  faults.each('containerStatuses', status.containerStatuses, (_faults, one) => checkHealth(faults, one, pod, pod.spec.containers))
+  faults.each('initContainerStatuses', status.initContainerStatuses, (_faults, one) =>
+    checkHealth(faults, one, pod, pod.spec.initContainers)
+  )
   faults.each('ephemeralContainerStatuses', status.ephemeralContainerStatuses, (_faults, { allocatedResourcesStatus }) => {
     if (allocatedResourcesStatus?.length) faults.forbidden('allocatedResourcesStatus', 'must not be specified in container status')
   })
@@ -38,9 +40,9 @@ function checkExtendedClaim(faults: Faults, claim: NonNullable<PodStatus['extend
   faults.matchNeeded('resourceClaimName', claim.resourceClaimName, dns1123SubdomainFaults)
 }
 
-function checkHealth(faults: Faults, status: ContainerStatus, pod: Pod): void {
+function checkHealth(faults: Faults, status: ContainerStatus, pod: Pod, containers: readonly Container[] = []): void {
   if (status.allocatedResourcesStatus === undefined) return
-  const container = containerNamed(pod, status.name)
+  const container = containers.find(({ name }) => name === status.name)
   faults.each('allocatedResourcesStatus', status.allocatedResourcesStatus, (_faults, { name = '', resources = [] }) => {
     const wanted = container && unmatched(faults, name, container, pod)
     if (wanted !== undefined) faults.invalid('name', name, `must match one of the container's resource ${wanted}`)
