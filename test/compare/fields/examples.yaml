@@ -30,6 +30,13 @@ PodSpec:
   - { runtimeClassName: a, overhead: { memory: 1Ki } }
   - resources: { limits: { memory: 1Ki } }
   - ephemeralContainers: [{ name: debug }]
+  # Of two examples that have as much of a path, the first wins. These keep fileKeyRef out of the other variables.
+  - { containers: [{ env: [{}] }] }
+  - { initContainers: [{ name: init, env: [{}] }] }
+  - { ephemeralContainers: [{ name: debug, env: [{}] }] }
+  - { containers: [{ env: [{ valueFrom: {} }] }] }
+  - { initContainers: [{ name: init, env: [{ valueFrom: {} }] }] }
+  - { ephemeralContainers: [{ name: debug, env: [{ valueFrom: {} }] }] }
   - { containers: [{ env: [{ valueFrom: { fieldRef: null, fileKeyRef: {} } }] }], volumes: [{}] }
   - { initContainers: [{ name: init, env: [{ valueFrom: { fieldRef: null, fileKeyRef: {} } }] }], volumes: [{}] }
   - { ephemeralContainers: [{ name: debug, env: [{ valueFrom: { fieldRef: null, fileKeyRef: {} } }] }], volumes: [{}] }
@@ -289,6 +296,11 @@ Validation: [{ expression: "true" }, { messageExpression: '"a"' }, { reason: For
 AuditAnnotation: [{ valueExpression: '"a"' }]
 ValidatingAdmissionPolicy: [{ spec: { matchConstraints: { resourceRules: [{}] }, validations: [{}] } }]
 ValidatingAdmissionPolicyBinding: [{ spec: { policyName: a, validationActions: [Audit] } }]
+MutatingAdmissionPolicy: [{ spec: { matchConstraints: { resourceRules: [{}] }, mutations: [{}], reinvocationPolicy: Never } }]
+MutatingAdmissionPolicyBinding: [{ spec: { policyName: a } }]
+Mutation:
+  - { patchType: ApplyConfiguration, applyConfiguration: { expression: "Object{}" } }
+  - { patchType: JSONPatch, applyConfiguration: null, jsonPatch: { expression: '[JSONPatch{op: "remove", path: "/a"}]' } }
 ParamKind: [{ apiVersion: v1, kind: ConfigMap }]
 ParamRef: [{ name: a, parameterNotFoundAction: Allow }, { name: null, selector: {} }]
 FlowSchema: [{ spec: { matchingPrecedence: 2000 } }]
