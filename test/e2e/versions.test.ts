@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { Client, startCluster } from '../../lib/index.js'
-import { command, runNode, TestCluster, until } from './cluster.js'
+import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 
 const small = ['--nodes=0', '--stores=1']
 const policies = (version: string) => `/apis/admissionregistration.k8s.io/${version}/mutatingadmissionpolicies`
@@ -82,6 +82,19 @@ t.test('a cluster names the version that its clients need, and is upgraded to it
   await cluster.end()
   await runNode([command, 'store', 'restore', backup, '--data-dir', restored, '--stores=1'])
   t.equal(JSON.parse(readFileSync(path.join(restored, 'cluster.json'), 'utf8')).kubernetesVersion, '1.36', 'a backup has its version')
+
+  const detached = await runNode([
+    command,
+    'up',
+    '--detach',
+    '--data-dir',
+    restored,
+    `--port=${portStart}`,
+    ...small,
+    '--kubernetes-version=1.37'
+  ])
+  await runNode([command, 'down', '--data-dir', restored])
+  t.match(detached, { code: 0, stderr: /upgrading from Kubernetes 1.36 to 1.37/ }, 'an upgrade in the background is told too')
 
   cluster = await TestCluster.up({ dataDir, args: small })
   const policy = await request(

@@ -45,6 +45,7 @@ export async function detach(options: UpOptions): Promise<void> {
   const ended = new Promise<undefined>(resolve => child.on('exit', () => resolve(undefined)))
   const stopped = new Promise<undefined>(resolve => signal.addEventListener('abort', () => resolve(undefined)))
   const ready = await Promise.race([readyOf(child, dataDir), ended, stopped])
+  for (const line of linesIn(log, before)) if (line.trim().startsWith('upgrading ')) writeError(`${line.trim()}\n`)
   if (ready === undefined) {
     child.kill()
     await ended
