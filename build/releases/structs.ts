@@ -42,7 +42,16 @@ export function readTypes(version: KubernetesVersion, roots: readonly string[]):
   }
   for (const root of roots) if (declared(root) !== undefined) visit(root)
   addDocumented(types, readDocuments(version))
+  dropUnpublishedEnums(types, version)
   return types
+}
+
+/** Upstream's generator overlooks the markers of some types, so its server does not publish their values. */
+function dropUnpublishedEnums(types: ApiTypes, version: KubernetesVersion): void {
+  const generated = readSource(version, 'k8s.io/kubernetes/pkg/generated/openapi/zz_generated.openapi.go')
+  for (const { facts } of types.values())
+    if (facts.enum !== undefined && !generated.includes(`{"${facts.enum.replaceAll('|', '", "')}"}`))
+      Object.assign(facts, { enum: undefined })
 }
 
 function readPackage(version: KubernetesVersion, short: string): ApiTypes {
