@@ -108,7 +108,7 @@ function checkNamedRule(faults: Faults, rule: NamedRule): void {
 }
 
 export function checkMatch(faults: Faults, match: MatchResources): void {
-  faults.oneOf('matchPolicy', match.matchPolicy, matchPolicies)
+  faults.oneOfGiven('matchPolicy', match.matchPolicy, matchPolicies)
   for (const name of ['namespaceSelector', 'objectSelector'] as const) {
     if (match[name] === undefined) faults.required(name)
     else faults.labelSelector(name, match[name])

@@ -57,7 +57,7 @@ export interface PolicyEnvironments {
 
 /** Answers what its expressions can name. `operations`: the only ones its rules may name. */
 export function checkPolicy(faults: Faults, spec: PolicySpec, operations?: readonly string[]): PolicyEnvironments {
-  faults.oneOf('failurePolicy', spec.failurePolicy, failurePolicies)
+  faults.oneOfGiven('failurePolicy', spec.failurePolicy, failurePolicies)
   faults.within('paramKind', spec.paramKind, checkParamKind)
   if (spec.matchConstraints === undefined) faults.required('matchConstraints')
   else {

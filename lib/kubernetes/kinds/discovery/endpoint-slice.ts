@@ -173,7 +173,7 @@ function checkPorts(faults: Faults, ports: readonly EndpointPort[]): void {
     faults.matchGiven('name', name, dns1123LabelFaults)
     if (names.has(name)) faults.duplicate('name', name)
     names.add(name)
-    faults.oneOf('protocol', protocol, protocols)
+    faults.oneOfGiven('protocol', protocol, protocols)
     if (appProtocol !== undefined) faults.match('appProtocol', appProtocol, qualifiedNameFaults)
   })
 }

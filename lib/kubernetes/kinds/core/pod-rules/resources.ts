@@ -85,7 +85,7 @@ export function checkContainerResourceName(faults: Faults, name: string): void {
   }
 }
 
-const ofPods = ['cpu', 'memory']
+const ofPods = ['cpu', hugePagesPrefix, 'memory']
 
 function checkPodResourceName(faults: Faults, name: string): void {
   if (ofPods.includes(name) || !checkResourceName(faults, name) || isHugePages(name)) return
