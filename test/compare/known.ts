@@ -49,7 +49,7 @@ export const known: readonly Known[] = [
 
   {
     at: /^openapi/,
-    is: /\.(items|additionalProperties)\.default: (\{\} \| absent|absent \| (""|0))$|\]\.x-kubernetes-unions: .* \| absent$/,
+    is: /\.(items|additionalProperties)\.default: (\{\} \| absent|absent \| (""|0)|false \| absent)$|\]\.x-kubernetes-unions: .* \| absent$/,
     why: "upstream's releases disagree about zero defaults of items, which cannot be left out anyway; no server or client acts on unions"
   },
 
@@ -130,6 +130,16 @@ export const known: readonly Known[] = [
     at: /^drawn/,
     is: /^faults\[[\w.]*spec\.resources\.claims\[\d.* \| absent$/,
     why: "both forbid claims in a pod's own resources; upstream also reports what is wrong inside them"
+  },
+  {
+    at: /^drawn/,
+    is: /^faults\[[\w.]*spec\.resources\.claims: Forbidden.* \| absent$|^answer: "(422 .*is invalid: [\w.]*claims: Forbidden: claims may not be set for Resources at pod-level|403 .*Pod Overhead set without corresponding RuntimeClass defined Overhead)" \| "201"$/,
+    why: "upstream rejects even an empty `overhead`, or an empty list of a pod's own claims; kabuki's decoder has dropped it by then"
+  },
+  {
+    at: /^drawn: StatefulSet$/,
+    is: /^faults\[spec\.template\.spec\.volumes\[\d+\]\.(name|persistentVolumeClaim\.claimName): /,
+    why: 'upstream numbers the volumes of claim templates in the order of a Go map, so the index of an invalid one changes with each request'
   },
   {
     at: /^(addresses|drawn: (Node|StorageClass))/,
