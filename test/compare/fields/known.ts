@@ -90,7 +90,7 @@ export const knownOfFields: readonly Known[] = [
   },
   {
     at: /\.distinctAttribute: /,
-    is: /distinctAttribute: "\w*" \| absent$|^answer: "422 .*field is immutable" \| "200"|^object\.metadata\.managedFields/,
+    is: /distinctAttribute: "\w*" \| absent$|^answer: "422 .*field is immutable" \| "200"|^answer: "201" \| "422 .*matchAttribute: Required value"$|^object\.metadata\.managedFields/,
     why: "upstream 1.34 means to drop this field while its gate is closed, but keeps it; kabuki's scheduler would ignore it, so it is dropped"
   },
   {
@@ -126,6 +126,11 @@ export const knownOfFields: readonly Known[] = [
   },
 
   // Timing.
+  {
+    at: / FlowSchema\..* by update/,
+    is: /^answer: "409 .*the object has been modified.* \| "200"$/,
+    why: "upstream's controller may write a FlowSchema's status between the read and the update"
+  },
   {
     at: /CustomResourceDefinition\.spec\.(names|conversion)/,
     is: /acceptedNames|conditions\[Established\]/,
