@@ -127,7 +127,7 @@ export const knownOfFields: readonly Known[] = [
 
   // Timing.
   {
-    at: / FlowSchema\..* by update/,
+    at: / FlowSchema\.spec\..* by update/,
     is: /^answer: "409 .*the object has been modified.* \| "200"$/,
     why: "upstream's controller may write a FlowSchema's status between the read and the update"
   },
