@@ -36,12 +36,14 @@ export interface Validation {
 
 export type Validate = (object: unknown) => Validation
 
-/** Validation rejects these lists and maps when they are present but empty, so decoding must not drop them. */
-const rejectedEmpty = new Set([
+/** Upstream tells an empty list or map from a missing one in these fields, so decoding must not drop it. Their kind rejects or removes it. */
+const keptEmpty = new Set([
   'EphemeralContainer.ports',
   'EphemeralContainer.resizePolicy',
+  'EphemeralContainer.restartPolicyRules',
   'HPAScalingRules.policies',
-  'JSONSchemaProps.dependencies'
+  'JSONSchemaProps.dependencies',
+  'PodStatus.resourceClaimStatuses'
 ])
 
 const noUnknown: readonly string[] = []
@@ -102,7 +104,7 @@ class Compiler {
     const struct = new StructNode(typeName, `${packageName}.${typeName}`, schema.preserveUnknownFields === true)
     this.#models.set(name, struct)
     for (const [field, property] of Object.entries(schema.properties))
-      struct.add(field, this.node(property), property.omitEmpty === true && !rejectedEmpty.has(`${typeName}.${field}`))
+      struct.add(field, this.node(property), property.omitEmpty === true && !keptEmpty.has(`${typeName}.${field}`))
     return struct
   }
 

@@ -40,6 +40,7 @@ function keepObservedGenerations(status: PodStatus, old: PodStatus): void {
   }
 }
 
+/** A client that omits these fields keeps them. An empty list clears the claims. */
 function keepClaims(status: PodStatus, old: PodStatus): void {
   for (const name of ['resourceClaimStatuses', 'extendedResourceClaimStatus'] as (keyof PodStatus)[])
     if (status[name] === undefined && old[name] !== undefined) Object.assign(status, { [name]: old[name] })
@@ -94,6 +95,7 @@ export const podKind: Kind<Pod> = defineKind<Pod>({
     const quality = pod.status?.qosClass || old.status?.qosClass
     if (quality !== undefined) pod.status = { ...pod.status, qosClass: quality }
     if (gates?.has('PodStatusKeepsClaims')) keepClaims(pod.status ?? {}, old.status ?? {})
+    if (pod.status?.resourceClaimStatuses?.length === 0) delete pod.status.resourceClaimStatuses
     keepObservedGenerations(pod.status ?? {}, old.status ?? {})
     keepMetadata(pod, old, ['ownerReferences', 'deletionTimestamp'])
   },

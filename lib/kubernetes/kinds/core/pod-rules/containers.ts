@@ -108,6 +108,7 @@ const notOfEphemeral = [
   'resizePolicy',
   'resources',
   'restartPolicy',
+  'restartPolicyRules',
   'startupProbe'
 ] as const
 
