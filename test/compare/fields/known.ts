@@ -127,11 +127,6 @@ export const knownOfFields: readonly Known[] = [
 
   // Timing.
   {
-    at: / FlowSchema\.spec\..* by update/,
-    is: /^answer: "409 .*the object has been modified.* \| "200"$/,
-    why: "upstream's controller may write a FlowSchema's status between the read and the update"
-  },
-  {
     at: /CustomResourceDefinition\.spec\.(names|conversion)/,
     is: /acceptedNames|conditions\[Established\]/,
     why: "changed names and CA bundles are accepted in the same write; upstream's controller accepts them a moment later"

@@ -142,7 +142,8 @@ class Side {
     return await this.#success(answer, { object: answer.body })
   }
 
-  async take({ value, method, subresource, manager, force }: Step): Promise<Result> {
+  async take(step: Step): Promise<Result> {
+    const { value, method, subresource, manager, force } = step
     const { subject, field } = this.#trial
     const path = subresource === '' ? this.#path : `${this.#path}/${subresource}`
     const current = subject.parent === undefined && !isReconciled(subject) ? this.#stored : await this.#get(path)
@@ -157,6 +158,9 @@ class Side {
     const isDry = isReconciled(subject)
     const query = `fieldManager=${manager}${force && method.startsWith('apply') ? '&force=true' : ''}${isDry ? '&dryRun=All' : ''}`
     const answer = await this.#send({ ...request, path: `${path}?${query}` })
+    // A controller has written the object since it was read.
+    if (isDry && answer.status === 409 && (await this.#get(path)).metadata.resourceVersion !== current.metadata.resourceVersion)
+      return await this.take(step)
     if (answer.status >= 300) return failure(answer)
     this.tookValid ||= value === 'valid' && subresource === homeOf(subject, field.path)
     const object = subject.parent === undefined ? answer.body : await this.#get(this.#path)
