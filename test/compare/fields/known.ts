@@ -47,6 +47,11 @@ export const knownOfFields: readonly Known[] = [
     why: 'upstream moves items that have the same empty key next to each other; kabuki keeps their order'
   },
   {
+    at: / Deployment\.status\.conditions\.0(\.type)?: \w+ by apply/,
+    is: /^object\.(status\.conditions|metadata\.managedFields.*f:conditions): absent \| \{"(\[\]|k:\{\\"type\\":\\"\\"\})":/,
+    why: 'when one of two managers stops applying a condition without a type, upstream removes it; kabuki keeps it for the other'
+  },
+  {
     at: / Job\.status\.conditions\.0\.type: /,
     is: /^answer: "200" \| "422 .*cannot disable the SuccessCriteriaMet/,
     why: 'a strategic patch puts an item whose key is null in another place upstream, so the next step changes another condition'
@@ -112,6 +117,16 @@ export const knownOfFields: readonly Known[] = [
     at: /Widget\.metadata\.managedFields/,
     is: /^object\.metadata\.managedFields: absent \| /,
     why: 'an entry of another group makes upstream drop all managedFields of a custom object; kabuki drops that entry'
+  },
+  {
+    at: /Widget\.metadata\.managedFields\.0.* by /,
+    is: /^object\.metadata\.managedFields: \{"\[one (Update|Apply)\]".* \| absent$/,
+    why: 'since 1.37, an entry of another group makes upstream restore the stored managedFields of a custom object; kabuki drops that entry'
+  },
+  {
+    at: / StatefulSet\.spec\.volumeClaimTemplates\.0\.status\.healthStatus/,
+    is: /^object\.spec\.volumeClaimTemplates\.0\.status\.healthStatus: .* \| absent$|^answer: "422 .*spec\.volumeClaimTemplates: Invalid value.* \| "200"$/,
+    why: "upstream 1.37 drops this field of a closed gate from claims, but not from a StatefulSet's templates; kabuki drops it from both"
   },
   {
     at: /\.deprecatedTopology/,
