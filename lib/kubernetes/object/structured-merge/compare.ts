@@ -160,6 +160,8 @@ class Comparer {
       const value = given === undefined ? field.zero : given
       const below = skipped?.[field.step]
       if (value === undefined || (below !== undefined && isMember(below))) continue
+      // Decoding keeps a few empty lists for validation, but Go omits them, so nobody owns them.
+      if (field.omitEmpty && !this.#isLiteral && Array.isArray(value) && value.length === 0) continue
       set ??= withStep(undefined, self, emptySet)
       set[field.step] = this.#whole(value, field.type, depth + 1, below)
     }

@@ -33,6 +33,7 @@ const event = named({ eventTime: '2001-01-01T00:00:00.000000Z', regarding: { nam
 const entry = { manager: 'old', operation: 'Apply', apiVersion: 'v1', fieldsType: 'FieldsV1', fieldsV1: { 'f:immutable': {} } }
 const generation = (value: number) => ({ 'metadata.generation': value })
 const owned = 'metadata.managedFields.0.fieldsV1'
+const debugging = 'metadata.managedFields.1.fieldsV1.f:spec.f:ephemeralContainers.k:{"name":"e"}'
 
 // biome-ignore format: a row for each case
 export const updateCases: readonly Case[] = [
@@ -53,6 +54,7 @@ export const updateCases: readonly Case[] = [
   ['a merge patch drops nulls in list items', 'podtemplates', [post(withEnv), merge({ template: { spec: container({ resources: { limits: { cpu: null } } }) } })], { 'template.spec.containers.0.resources': {} }],
   ['an empty list comes back as null', 'roles', [post(named({ rules: [] }))], { rules: null }],
   ['ephemeralcontainers ignores labels', 'pods', [post(pod('x')), merge({ metadata: { labels: { a: 'a' } } }, '/ephemeralcontainers')], { status: 200, 'metadata.labels': undefined }],
+  ['an empty list in a new item has no owner', 'pods', [post(pod('x')), merge({ spec: { ephemeralContainers: [{ name: 'e', image: 'a', restartPolicyRules: [] }] } }, '/ephemeralcontainers')], { [`${debugging}.f:image`]: {}, [`${debugging}.f:restartPolicyRules`]: undefined }],
   ['a status keeps observedGeneration', 'pods', [post(pod('x')), ...[1, null].map(value => merge({ status: { observedGeneration: value } }, '/status'))], { 'status.observedGeneration': 1 }],
   ['a status needs qualified finalizers', 'pods', [post(pod('x')), merge({ metadata: { finalizers: ['a'] } }, '/status')], { status: 422 }],
   ['a collision count stays', 'deployments', [web, ...[0, null].map(value => merge({ status: { collisionCount: value } }, '/status'))], { status: 422 }],
