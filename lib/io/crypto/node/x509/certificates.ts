@@ -219,9 +219,17 @@ function serialNumber(): Buffer {
   return bytes
 }
 
+/**
+ * The keys are asked for as bytes. A generated KeyObject shares a lock with the job that made it, and Node 20 deadlocks if it collects
+ * that job while it reads the key's details.
+ */
 function makeKeys(): { readonly privateKey: KeyObject; readonly publicKey: Buffer } {
-  const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  return { privateKey, publicKey: publicKey.export({ type: 'spki', format: 'der' }) }
+  const { privateKey, publicKey } = generateKeyPairSync('ec', {
+    namedCurve: 'P-256',
+    privateKeyEncoding: { type: 'pkcs8', format: 'der' },
+    publicKeyEncoding: { type: 'spki', format: 'der' }
+  })
+  return { privateKey: createPrivateKey({ key: privateKey, type: 'pkcs8', format: 'der' }), publicKey }
 }
 
 const pemOf = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }) as string
