@@ -44,6 +44,7 @@ export interface Outcome {
 const pollMs = 40
 const lookMs = 200
 const looksMax = 10
+const triesMax = 5
 const waitMsMax = 120_000
 
 let objects = 0
@@ -142,7 +143,7 @@ class Side {
     return await this.#success(answer, { object: answer.body })
   }
 
-  async take(step: Step): Promise<Result> {
+  async take(step: Step, tries = 1): Promise<Result> {
     const { value, method, subresource, manager, force } = step
     const { subject, field } = this.#trial
     const path = subresource === '' ? this.#path : `${this.#path}/${subresource}`
@@ -159,8 +160,9 @@ class Side {
     const query = `fieldManager=${manager}${force && method.startsWith('apply') ? '&force=true' : ''}${isDry ? '&dryRun=All' : ''}`
     const answer = await this.#send({ ...request, path: `${path}?${query}` })
     // A controller has written the object since it was read.
-    if (isDry && answer.status === 409 && (await this.#get(path)).metadata.resourceVersion !== current.metadata.resourceVersion)
-      return await this.take(step)
+    const mayRetry = isDry && answer.status === 409 && tries < triesMax
+    if (mayRetry && (await this.#get(path)).metadata.resourceVersion !== current.metadata.resourceVersion)
+      return await this.take(step, tries + 1)
     if (answer.status >= 300) return failure(answer)
     this.tookValid ||= value === 'valid' && subresource === homeOf(subject, field.path)
     const object = subject.parent === undefined ? answer.body : await this.#get(this.#path)
