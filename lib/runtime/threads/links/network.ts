@@ -28,6 +28,7 @@ export interface NetworkEvents {
 }
 
 const awaitingRouteMax = 4096 // Envelopes to one address whose thread is not known yet.
+const uncheckedRoutesMax = 4096 // Every container has a new address, and only those who monitor it learn of its end.
 
 export class Network implements LinkEvents {
   faults: NetworkFaults = noFaults
@@ -111,7 +112,7 @@ export class Network implements LinkEvents {
         last = ''
       } else if (from !== last) {
         last = from
-        if (this.#routes.get(from) !== link) this.#routes.set(from, link)
+        if (this.#routes.get(from) !== link) this.#addRoute(from, link)
       }
     }
     this.#events.received(this.#faulty === undefined ? envelopes : envelopes.filter(this.#faulty.admits))
@@ -164,10 +165,10 @@ export class Network implements LinkEvents {
   }
 
   #sendNow(envelope: Envelope): boolean {
-    const link = this.#routes.get(envelope.to)
-    if (link !== undefined) return link.send(envelope)
     const awaiting = this.#awaiting.get(envelope.to)
     if (awaiting === undefined) {
+      const link = this.#routes.get(envelope.to)
+      if (link !== undefined) return link.send(envelope)
       this.#awaiting.set(envelope.to, [envelope])
       void this.#findRoute(envelope.to)
       return true
@@ -184,13 +185,29 @@ export class Network implements LinkEvents {
     if (thread !== null && thread !== this.#ordinal) await this.#introduction(thread)
     const awaiting = this.#awaiting.get(address) ?? []
     this.#awaiting.delete(address)
-    const link = thread === null ? undefined : this.#links.get(thread)
-    if (link !== undefined) this.#routes.set(address, link)
+    // An actor's first message may come before the directory knows the actor.
+    const link = thread === null ? this.#routes.get(address) : this.#links.get(thread)
+    if (link !== undefined) this.#addRoute(address, link)
     for (const envelope of awaiting) {
       if (link === undefined) this.#events.routed(envelope, thread === this.#ordinal)
       else if (!link.send(envelope)) this.#events.refused(envelope)
     }
     this.#events.pending()
+  }
+
+  /** Past the limit, each new route has the two oldest checked, so the table cannot outgrow the actors that run. */
+  #addRoute(address: string, link: Link): void {
+    this.#routes.set(address, link)
+    if (this.#routes.size <= uncheckedRoutesMax) return
+    const [first, second] = this.#routes
+    for (const route of [first, second]) if (route !== undefined) void this.#checkRoute(...route)
+  }
+
+  async #checkRoute(address: string, link: Link): Promise<void> {
+    this.#routes.delete(address)
+    this.#routes.set(address, link) // It is the newest now.
+    const thread = await this.#directory.route(this.#ordinal, address).catch(() => undefined)
+    if (thread === null && this.#routes.get(address) === link) this.#routes.delete(address)
   }
 
   /** The link comes on another way than the answer that names its thread, and may come after it. */
