@@ -6,7 +6,7 @@ import * as os from 'node:os'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
 import type { Answer, AnyActor, AskName, Body, ClockCondition, ClockSettings, Envelope, Facts, Flow, Outcome, Ref } from '../actor/index.js'
-import { ask, clockSettingsOf, ownerOf } from '../actor/index.js'
+import { ask, clockSettingsOf, isPort, ownerOf } from '../actor/index.js'
 import { ClusterClock, clockBytes, machineMs } from './clocks/clock.js'
 import { Timekeeper } from './clocks/timekeeper.js'
 import { controlBytes, type Directory, type Epitaph, type SpawnRequest, type ThreadReport } from './directory.js'
@@ -155,7 +155,7 @@ export class Runtime implements Directory {
 
   async shown(address: string, facts: Facts, atUs: number): Promise<void> {
     this.archive?.shown(address, facts, atUs)
-    if (!this.where.isSilent(address)) this.facts.show(address, facts)
+    if (!isPort(address) && !this.where.isSilent(address)) this.facts.show(address, facts)
   }
 
   async ended(thread: number, address: string, reason: string, atUs: number): Promise<void> {

@@ -54,6 +54,12 @@ test('every thread has a worker of its own, and says what runs in it', async (t,
   t.ok(status.slice(1).every(({ heapUsedBytes }) => heapUsedBytes > 1_000_000))
 })
 
+test('the main thread keeps no facts of ports, whose end it does not track', async (t, h) => {
+  await h.start(a)
+  for (const address of [a, `${a}:http`]) await h.runtime.shown(address, { listeners: 1 }, 0)
+  t.strictSame([h.runtime.facts.of(a), h.runtime.facts.of(`${a}:http`)], [{ listeners: 1 }, undefined])
+})
+
 const deaths: Readonly<Record<string, { actor?: string; reason: RegExp; kill(h: HostHarness): Promise<unknown> }>> = {
   'an actor killed': { reason: /^killed$/, kill: h => h.kill({ actor: b }) },
   'a handler that throws': { reason: /^failed: blown$/, kill: h => h.ask(b, 'blow', []) },
