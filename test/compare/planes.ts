@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { freePort } from '../../lib/cluster/free-port.js'
+import { claimFreePort, freePort } from '../../lib/cluster/free-port.js'
 import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/certificates.js'
 import { onBoth, type Pair, Server } from './server.js'
 import { version } from './version.js'
@@ -132,10 +132,13 @@ export class Planes {
 
 const credentials = ['--tls-cert-file=server.crt', '--tls-private-key-file=server.key', '--token-auth-file=tokens.csv']
 
-/** The system gives no port below 32768 away by itself. Runs begin at several places, since a port is free until its program has started. */
-let lastPort = 21_400 + (process.pid % 5) * 20
+/** The system gives no port below 32768 away by itself. */
+const ports = { claims: 21_400, first: 21_500, perRun: 20 }
+let lastPort: number | undefined
 
+/** A port looks free until its program has started. So each run claims a range, and runs side by side do not collide. */
 async function port(): Promise<number> {
+  lastPort ??= ports.first + ((await claimFreePort(ports.claims)).port - ports.claims) * ports.perRun
   lastPort = await freePort('127.0.0.1', lastPort + 1)
   return lastPort
 }
