@@ -88,10 +88,14 @@ export class TestCluster {
     child.once('exit', () => running.delete(child))
     const output: string[] = []
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => output.push(text))
+    const limit = setTimeout(() => {
+      output.push(`\nIt was not up after ${runTimeoutMs / 1000} s.`)
+      child.kill('SIGKILL')
+    }, runTimeoutMs)
     await new Promise<void>((resolve, reject) => {
       child.stdout.on('data', () => output.join('').includes('kabuki is up') && resolve())
-      child.on('exit', code => reject(new Error(`kabuki up ended with ${code}:\n${output.join('')}`)))
-    })
+      child.on('exit', (code, signal) => reject(new Error(`kabuki up ended with ${code ?? signal}:\n${output.join('')}`)))
+    }).finally(() => clearTimeout(limit))
     return new TestCluster(dataDir, child, output, performance.now() - startedMs)
   }
 
