@@ -218,6 +218,9 @@ function checkGenerated(faults: Faults, { metadata, spec }: Job): void {
     if (!Object.hasOwn(labels, key)) faults.required(path, `must be '${value}'`)
     else if (getOwn(labels, key) !== value) faults.invalid(path, labels, `must be '${value}'`)
   }
+  const selectorFaults = new Faults()
+  selectorFaults.labelSelector('spec.selector', spec.selector)
+  if (selectorFaults.errors.length > 0) return // `validateJob` reports these.
   if (!matchesLabels(selectorOf(spec.selector), wanted)) faults.invalid('spec.selector', spec.selector, '`selector` not auto-generated')
 }
 
