@@ -15,6 +15,15 @@ export interface Known {
 export const known: readonly Known[] = [
   ...knownOfFields,
 
+  {
+    is: /^body\.message: .*cannot unmarshal .*\.ephemeralContainers\.EphemeralContainerCommon\.(\S+ of type \w+)" \| .*\.ephemeralContainers\.\1"$/,
+    why: "upstream's decoder names an embedded Go struct in the path of a value of the wrong type; kabuki names only the fields that users write"
+  },
+  {
+    is: /^body\.\S+: null \| "0001-01-01T00:00:00Z"$/,
+    why: "upstream reads Go's zero time as null; kabuki keeps it, as its releases did, since dropping it from a stored pod template would roll the workload"
+  },
+
   // Each server's own.
   {
     is: /^\[default\/kubernetes\](\.spec\.ports\.0\.targetPort|: absent)|^body\.jwks_uri: "https:\/\/ADDRESS:/,

@@ -47,9 +47,14 @@ export const knownOfFields: readonly Known[] = [
     why: 'upstream moves items that have the same empty key next to each other; kabuki keeps their order'
   },
   {
-    at: / Deployment\.status\.conditions\.0(\.type)?: \w+ by apply/,
-    is: /^object\.(status\.conditions|metadata\.managedFields.*f:conditions): absent \| \{"(\[\]|k:\{\\"type\\":\\"\\"\})":/,
+    at: / (Deployment|DaemonSet)\.status\.conditions\.0(\.\w+)?: \w+ by apply/,
+    is: /^object\.(status\.conditions|metadata\.managedFields.*): absent \| (.*"f:conditions":)?\{"(\[\]|k:\{\\"type\\":\\"\\"\})":/,
     why: 'when one of two managers stops applying a condition without a type, upstream removes it; kabuki keeps it for the other'
+  },
+  {
+    at: / CronJob\.metadata\.finalizers/,
+    is: /^answer: "422 .*name is neither a standard finalizer name nor is it fully qualified" \| "200"$/,
+    why: 'both let a write to the status of a CronJob store a finalizer without a domain; upstream then rejects updates, while kabuki checks only new finalizers, so that whatever is stored can be changed'
   },
   {
     at: / Job\.status\.conditions\.0\.type: /,
