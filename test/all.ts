@@ -19,7 +19,11 @@ const busy = files.filter(file => !waits(file))
 
 /** Evenly, so that files that wait have busy ones beside them all the time. */
 const spread = (files: readonly string[]) => files.map((file, at) => ({ file, place: (at + 0.5) / files.length }))
-const order = [...spread(waiting), ...spread(busy)].sort((a, b) => a.place - b.place)
+/** These are long, and last by their names. At the end they would run beside idle cores. */
+const startsFirst = (file: string): boolean => /^(e2e\/workloads|zoo\/)/.test(file)
+const order = [...spread(waiting), ...spread(busy)]
+  .map(({ file, place }) => ({ file, place: startsFirst(file) ? 0 : place }))
+  .sort((a, b) => a.place - b.place)
 
 t.setTimeout(0)
 t.jobs = lanes
