@@ -41,7 +41,7 @@ export class HostHarness implements Harness {
 
   async kill(target: Target): Promise<void> {
     const { runtime } = this
-    if ('actor' in target) return void (await runtime.killActor(target.actor, 'killed'))
+    if ('actor' in target) return this.#killActor(target.actor)
     await Promise.all(this.#threadsOf(target).map(thread => runtime.killThread(thread, 'killed')))
   }
 
@@ -95,6 +95,18 @@ export class HostHarness implements Harness {
   async close(): Promise<void> {
     this.#lines.close()
     await this.runtime.stop()
+  }
+
+  /** The thread may confirm the kill before the main thread learns of the end, and until then the address cannot start again. */
+  async #killActor(address: string): Promise<void> {
+    const { where, facts } = this.runtime
+    let hasEnded = false
+    const stopListening = facts.listenToEnds(ended => {
+      hasEnded ||= ended === address
+    })
+    if (await this.runtime.killActor(address, 'killed'))
+      await this.until(`${address} ends`, () => hasEnded || where.of(address)?.paused !== false)
+    stopListening()
   }
 
   #threadsOf(target: { readonly thread: string } | { readonly machine: string }): string[] {
