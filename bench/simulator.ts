@@ -8,7 +8,7 @@ import {
   type StorePlan,
   type WorkloadName,
   workloads
-} from '../lib/proof/chaos/index.js'
+} from '../lib/proof/workloads/index.js'
 import { SeedPool } from '../lib/runtime/threads/seed-pool.js'
 import { seedsUrlOf } from '../lib/simulation/node/index.js'
 import { median } from './measure.js'

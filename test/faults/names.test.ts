@@ -2,8 +2,8 @@
 
 import t from 'tap'
 import { catalogue, catalogueNamesOf, readFaultNames } from '../../lib/faults/index.js'
-import { workloads } from '../../lib/proof/chaos/index.js'
-import { liveFaultKinds } from '../../lib/proof/live/index.js'
+import { liveFaultKinds } from '../../lib/proof/chaos-run/index.js'
+import { workloads } from '../../lib/proof/workloads/index.js'
 import { faultsOf } from '../../lib/system/index.js'
 
 const read = (text: string, own: readonly string[]): string[] => readFaultNames(text, { own, whyNot: name => `not ${name}` })

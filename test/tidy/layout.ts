@@ -249,7 +249,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/proof/junit': { imports: ['lib/runtime/std'] },
   'lib/proof/probe': { imports: ['lib/runtime/std', 'lib/kubernetes/proxy'], types: ['lib/kubernetes/kinds'] },
   'lib/proof/check': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
-  'lib/proof/chaos': {
+  'lib/proof/workloads': {
     imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check']
   },
   'lib/proof/experiment': {
@@ -260,9 +260,9 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: ['lib/runtime/std', 'lib/runtime/trace', 'lib/proof/junit', 'lib/kubernetes/object'],
     types: ['lib/kubernetes/apiserver']
   },
-  'lib/proof/search': { imports: [...base, ...of('proof', 'check chaos')], types: of('runtime', 'sim threads'), node: true },
-  'lib/proof/live': {
-    imports: [...base, ...api, ...of('kubernetes', 'health client'), 'lib/faults', ...of('proof', 'probe check chaos experiment')],
+  'lib/proof/search': { imports: [...base, ...of('proof', 'check workloads')], types: of('runtime', 'sim threads'), node: true },
+  'lib/proof/chaos-run': {
+    imports: [...base, ...api, ...of('kubernetes', 'health client'), 'lib/faults', ...of('proof', 'probe check workloads experiment')],
     types: ['lib/runtime/trace'],
     node: true
   },
@@ -321,7 +321,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       ...of('runtime', 'std trace'),
       'lib/faults',
-      ...of('proof', 'probe chaos experiment'),
+      ...of('proof', 'probe workloads experiment'),
       'lib/system',
       ...of('page', 'chronicle actions stream playground views')
     ],
@@ -368,7 +368,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('kubernetes', 'gates health client controllers'),
       'lib/io/resources/node',
       'lib/faults/sim',
-      ...of('proof', 'probe chaos experiment'),
+      ...of('proof', 'probe workloads experiment'),
       'lib/system',
       'lib/page/chronicle',
       'lib/plan',
@@ -383,7 +383,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       'lib/runtime/trace',
       'lib/kubernetes/controllers',
-      ...of('proof', 'chaos experiment'),
+      ...of('proof', 'workloads experiment'),
       'lib/system',
       ...of('page', 'chronicle playground'),
       'lib/plan',
@@ -408,7 +408,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('containers', 'registry program pod-network/node runc/node shell/node program/node module/node'),
       'lib/faults',
       'lib/faults/threads',
-      ...of('proof', 'probe experiment live'),
+      ...of('proof', 'probe experiment chaos-run'),
       'lib/plan'
     ],
     types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'lib/system/door', 'actors'],
@@ -451,7 +451,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/io/namespace/node',
       ...of('containers', 'images registry image-store image-store/node'),
       'lib/faults',
-      ...of('proof', 'probe check chaos experiment explore search live'),
+      ...of('proof', 'probe check workloads experiment explore search chaos-run'),
       'lib/system',
       ...of('system', 'node controller threads'),
       ...of('page', 'chronicle stream playground views'),

@@ -1,6 +1,6 @@
 // Auth seed: a run of the workload `auth`, for the zoo.
 
-import type { StorePlan } from '../../lib/proof/chaos/index.js'
+import type { StorePlan } from '../../lib/proof/workloads/index.js'
 import type { Finding } from './habitats.js'
 import { run } from './on-store.js'
 

@@ -1,6 +1,6 @@
 // Cluster seed: a run of a whole cluster, for the zoo.
 
-import type { ClusterRunPlan } from '../../lib/proof/chaos/index.js'
+import type { ClusterRunPlan } from '../../lib/proof/workloads/index.js'
 import { runSeed as run } from '../../lib/simulation/node/cluster-seed.js'
 import type { Finding } from './habitats.js'
 

@@ -2,7 +2,7 @@
 //
 // A habitat is a mixture of load, limits and faults under which a class of bugs shows itself soon. The code as it is passes all of them.
 
-import type { ClusterRunPlan, StoreMix, StorePlan } from '../../lib/proof/chaos/index.js'
+import type { ClusterRunPlan, StoreMix, StorePlan } from '../../lib/proof/workloads/index.js'
 import type { StormPlan } from '../store/raft/storm.js'
 import type { TalkPlan } from './talk-seed.js'
 

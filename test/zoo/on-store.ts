@@ -1,7 +1,7 @@
 // On store: runs of workloads on the store, as `lib/simulation/node/store-seed.ts`, without the roster: in a bundle it would bring every other actor.
 
 import { store } from '../../actors/store.js'
-import { perform, type SeedAnswer, type SeedOrder } from '../../lib/proof/chaos/index.js'
+import { perform, type SeedAnswer, type SeedOrder } from '../../lib/proof/workloads/index.js'
 import type { AnyActor } from '../../lib/runtime/actor/index.js'
 import { wireCopy } from '../../lib/simulation/node/wire-copy.js'
 

@@ -1,6 +1,6 @@
 // Store seed: a run of one of the workloads on the store, in turn by seed, or of `membership`, for the zoo.
 
-import type { StorePlan, WorkloadName } from '../../lib/proof/chaos/index.js'
+import type { StorePlan, WorkloadName } from '../../lib/proof/workloads/index.js'
 import type { Finding } from './habitats.js'
 import { run } from './on-store.js'
 

@@ -3,6 +3,7 @@
 import { statSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { advance } from '../../../lib/cluster/index.js'
+import { runOnThreads } from '../../../lib/proof/chaos-run/index.js'
 import {
   type Experiment,
   ExperimentError,
@@ -15,7 +16,6 @@ import {
   reportLines,
   seedDefault
 } from '../../../lib/proof/experiment/index.js'
-import { runOnThreads } from '../../../lib/proof/live/index.js'
 import { loadSimulatedExperiment } from '../../../lib/simulation/node/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { Interruption } from '../../interruption.js'

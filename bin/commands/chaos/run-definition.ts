@@ -2,7 +2,7 @@
 
 import { type Command, InvalidArgumentError } from 'commander'
 import { catalogueNamesOf, readFaultNames } from '../../../lib/faults/index.js'
-import { liveFaultKinds } from '../../../lib/proof/live/index.js'
+import { liveFaultKinds } from '../../../lib/proof/chaos-run/index.js'
 import { type Probe, readProbe } from '../../../lib/proof/probe/index.js'
 import { count, dataDir, filePath, length, output } from '../../arguments.js'
 import type { ExperimentOptions } from './experiment.js'

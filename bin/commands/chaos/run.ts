@@ -2,8 +2,8 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
+import { LiveRun, type Round } from '../../../lib/proof/chaos-run/index.js'
 import { encodeApiHistory, historyRecords, violationPage } from '../../../lib/proof/check/index.js'
-import { LiveRun, type Round } from '../../../lib/proof/live/index.js'
 import { type Probe, probeLines } from '../../../lib/proof/probe/index.js'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { table } from '../../format/table.js'

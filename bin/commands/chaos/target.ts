@@ -2,7 +2,7 @@
 
 import { answerControl, Cluster, type ClusterOptions } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
-import type { Target } from '../../../lib/proof/live/index.js'
+import type { Target } from '../../../lib/proof/chaos-run/index.js'
 import { writeError } from '../../output.js'
 
 const controlTimeoutMs = 60_000 // A jump of the clock takes its time.

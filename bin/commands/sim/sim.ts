@@ -5,15 +5,6 @@ import { cpus } from 'node:os'
 import * as path from 'node:path'
 import { readFaultNames } from '../../../lib/faults/index.js'
 import {
-  commandOf,
-  isFailing,
-  isWorkload,
-  type Judged,
-  type RunOptions,
-  type WorkloadName,
-  workloads
-} from '../../../lib/proof/chaos/index.js'
-import {
   type Done,
   type Failing,
   type Found,
@@ -24,6 +15,15 @@ import {
   shrunk,
   writeFailure
 } from '../../../lib/proof/search/index.js'
+import {
+  commandOf,
+  isFailing,
+  isWorkload,
+  type Judged,
+  type RunOptions,
+  type WorkloadName,
+  workloads
+} from '../../../lib/proof/workloads/index.js'
 import { formatDuration, getOwn } from '../../../lib/runtime/std/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import { seedPoolUrl, seedsUrlOf } from '../../../lib/simulation/node/index.js'

@@ -2,8 +2,8 @@
 
 import { shellWord } from '../../../lib/cluster/index.js'
 import { linkText } from '../../../lib/page/playground/index.js'
-import { type Case, commandOf, isFailing, type SeedAnswer, type WorkloadName, workloads } from '../../../lib/proof/chaos/index.js'
 import { brokenOf, type Found, isSound, type LotFound, rareText, type Shrunk, shareOf } from '../../../lib/proof/search/index.js'
+import { type Case, commandOf, isFailing, type SeedAnswer, type WorkloadName, workloads } from '../../../lib/proof/workloads/index.js'
 import { formatDuration, listed } from '../../../lib/runtime/std/index.js'
 import { table } from '../../format/table.js'
 

@@ -2,8 +2,8 @@
 
 import { shellWord } from '../../../lib/cluster/index.js'
 import { linkText } from '../../../lib/page/playground/index.js'
-import { type Case, flagsOf, isFailing } from '../../../lib/proof/chaos/index.js'
 import { type Found, isSound, type LotFound } from '../../../lib/proof/search/index.js'
+import { type Case, flagsOf, isFailing } from '../../../lib/proof/workloads/index.js'
 import { counted, formatDuration } from '../../../lib/runtime/std/index.js'
 import type { SystemAnswer } from '../../../lib/simulation/node/index.js'
 import { rulesKept } from '../../../lib/system/index.js'

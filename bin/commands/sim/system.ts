@@ -1,8 +1,8 @@
 // kabuki sim FILE: a user's system in the simulator: many seeds side by side, and the first of each failure made smaller.
 
 import { availableParallelism } from 'node:os'
-import { type Case, isFailing, type RunOptions } from '../../../lib/proof/chaos/index.js'
 import { type Done, Here, isSound, type Lot, searchAny, shrunkAny } from '../../../lib/proof/search/index.js'
+import { type Case, isFailing, type RunOptions } from '../../../lib/proof/workloads/index.js'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import { type SystemAnswer, seedPoolUrl, systemSeedsUrlOf } from '../../../lib/simulation/node/index.js'

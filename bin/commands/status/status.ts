@@ -1,7 +1,7 @@
 // kabuki status: who leads, what is wrong, what runs where; with --all every thread and actor.
 
 import type { ClusterStatus } from '../../../lib/kubernetes/health/index.js'
-import { ObjectReader } from '../../../lib/proof/live/index.js'
+import { ObjectReader } from '../../../lib/proof/chaos-run/index.js'
 import { renderOverview } from '../../format/overview.js'
 import { renderStatus } from '../../format/status.js'
 import { type CommandOptions, call, print } from '../call.js'

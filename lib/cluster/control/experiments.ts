@@ -2,8 +2,8 @@
 // is closed, or when its server dies.
 
 import { defaultShape } from '../../plan/index.js'
+import { runOnThreads } from '../../proof/chaos-run/index.js'
 import { asGuest, type Progress, type Report, readGiven, refusedReport, seedDefault } from '../../proof/experiment/index.js'
-import { runOnThreads } from '../../proof/live/index.js'
 import type { Cluster } from '../cluster.js'
 import { advance } from './advance.js'
 

@@ -1,6 +1,6 @@
 // World source: what plays in the tab, as the link in its address says: the playground's cluster, a user's system, or a run of `kabuki sim`.
 
-import { type Case, commandOf } from '../../proof/chaos/index.js'
+import { type Case, commandOf } from '../../proof/workloads/index.js'
 import type { Action } from '../actions/index.js'
 import type { FromWorld, ToSim, ToWorld } from '../playground/index.js'
 import {

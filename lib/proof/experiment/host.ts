@@ -1,4 +1,4 @@
-// Host: all that an experiment needs of a cluster. It has two forms: threads (lib/proof/live) and the simulator (lib/simulation/node).
+// Host: all that an experiment needs of a cluster. It has two forms: threads (lib/proof/chaos-run) and the simulator (lib/simulation/node).
 //
 // The runner is a generator that the host resumes at every tick. So it needs no promise and no clock, and under virtual time one seed gives one run.
 

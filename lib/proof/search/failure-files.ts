@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
-import { type Case, commandOf, type SeedAnswer } from '../chaos/index.js'
+import { type Case, commandOf, type SeedAnswer } from '../workloads/index.js'
 import { historyFiles } from './history-files.js'
 
 /** Writes them, and gives their names. */

@@ -2,7 +2,7 @@
 
 import type { Onlooker } from '../../runtime/sim/index.js'
 import type { SeedFailure, SeedTask } from '../../runtime/threads/seed-pool.js'
-import type { RunListener, SeedAnswer, SeedOrder } from '../chaos/index.js'
+import type { RunListener, SeedAnswer, SeedOrder } from '../workloads/index.js'
 import type { SeedRunner } from './search.js'
 
 const everyMs = 2_000

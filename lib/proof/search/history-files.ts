@@ -1,7 +1,6 @@
 // History files: what clients saw, as lines for a checker (`kabuki check`) and as a page for a person: the smallest part of it that
 // breaks the promise, where the history alone shows that.
 
-import type { SeedAnswer } from '../chaos/index.js'
 import {
   type AnyHistory,
   checkAuth,
@@ -17,6 +16,7 @@ import {
   storeQuestion,
   violationPage
 } from '../check/index.js'
+import type { SeedAnswer } from '../workloads/index.js'
 
 type Seen = Pick<SeedAnswer, 'violations' | 'unknown' | 'history' | 'api' | 'leases' | 'auth' | 'isQuiet' | 'compactsByItself'>
 

@@ -1,7 +1,7 @@
 // Search: many seeds of workloads, side by side; what they broke, what they exercised, and what it cost.
 
 import type { SeedFailure, SeedTask } from '../../runtime/threads/seed-pool.js'
-import { isFailing, type Judged, type RunOptions, type SeedAnswer, type WorkloadName, workloads } from '../chaos/index.js'
+import { isFailing, type Judged, type RunOptions, type SeedAnswer, type WorkloadName, workloads } from '../workloads/index.js'
 
 /** A pool of threads, or this one. */
 export interface SeedRunner {

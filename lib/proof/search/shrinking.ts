@@ -13,7 +13,7 @@ import {
   type Trial,
   type WorkloadName,
   workloads
-} from '../chaos/index.js'
+} from '../workloads/index.js'
 
 /** A pool of threads, or this one. */
 type Runner = Pick<SeedPool, 'threads' | 'run'>

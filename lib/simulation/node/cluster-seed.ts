@@ -10,7 +10,7 @@ import { readResource } from '../../io/resources/node/port.js'
 import { controllersOf } from '../../kubernetes/controllers/index.js'
 import { kubernetesVersions, resourceOf } from '../../kubernetes/gates/index.js'
 import { defaultShape, plan, simulatedGround } from '../../plan/index.js'
-import { type ClusterCast, perform, type RunListener, type SeedAnswer, type SeedOrder } from '../../proof/chaos/index.js'
+import { type ClusterCast, perform, type RunListener, type SeedAnswer, type SeedOrder } from '../../proof/workloads/index.js'
 import { schemasUrl } from './modules.js'
 import { wireCopy } from './wire-copy.js'
 

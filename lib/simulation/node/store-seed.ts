@@ -1,7 +1,7 @@
 // Store seed: one run of a workload on the store, for a pool of threads (lib/runtime/threads/seed-pool.ts) to call by name.
 
 import { load } from '../../../actors/roster.js'
-import { perform, type RunListener, type SeedAnswer, type SeedOrder } from '../../proof/chaos/index.js'
+import { perform, type RunListener, type SeedAnswer, type SeedOrder } from '../../proof/workloads/index.js'
 import { wireCopy } from './wire-copy.js'
 
 const store = await load('store')

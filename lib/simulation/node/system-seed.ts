@@ -1,7 +1,7 @@
 // System seed: one run of a user's system, for a pool of threads. The module that calls this is made of the user's file (modules.ts).
 
 import { supervisorOf } from '../../../actors/supervisor.js'
-import type { Judged, RunListener, RunOptions } from '../../proof/chaos/index.js'
+import type { Judged, RunListener, RunOptions } from '../../proof/workloads/index.js'
 import type { LogRecord } from '../../runtime/sim/index.js'
 import { type Compiled, type Failure, loadSystem, type Strike, simulate } from '../../system/index.js'
 import { TurnWatchdog } from './turn-watchdog.js'

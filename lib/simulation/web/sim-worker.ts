@@ -4,7 +4,7 @@ import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import { ObjectTeller } from '../../page/chronicle/index.js'
 import type { FromWorld, SimLink, ToSim, WorkerScope } from '../../page/playground/index.js'
-import { type Casts, isFailing, isWorkload, perform, type SeedAnswer, type WorkloadName, workloads } from '../../proof/chaos/index.js'
+import { type Casts, isFailing, isWorkload, perform, type SeedAnswer, type WorkloadName, workloads } from '../../proof/workloads/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { loadCast, machinesOf } from './world-cast.js'
 

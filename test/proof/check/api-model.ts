@@ -3,8 +3,8 @@
 
 import { type Resource, type Result, resources, statusError } from '../../../lib/kubernetes/client/index.js'
 import { type ApiObject, applyMergePatch, cloneJson, type Json } from '../../../lib/kubernetes/object/index.js'
-import { UserScript, WatchScript } from '../../../lib/proof/chaos/index.js'
 import { type ApiGuarantee, ApiRecorder, type ApiViolation, apiGuarantees, checkApi } from '../../../lib/proof/check/index.js'
+import { UserScript, WatchScript } from '../../../lib/proof/workloads/index.js'
 import { Heap, integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 
 /** What may be wrong with it, and the promise that this breaks. */

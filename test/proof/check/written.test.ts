@@ -1,9 +1,9 @@
 // What `kabuki sim --out` writes of each workload, `kabuki check` reads, to the same verdict. `chaos run` has the same users and writes the same.
 
 import t from 'tap'
-import { workloads } from '../../../lib/proof/chaos/index.js'
 import { checkHistory, decodeHistory } from '../../../lib/proof/check/index.js'
 import { historyFiles } from '../../../lib/proof/search/history-files.js'
+import { workloads } from '../../../lib/proof/workloads/index.js'
 import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
 import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
 

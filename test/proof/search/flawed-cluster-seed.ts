@@ -1,7 +1,7 @@
 // Flawed cluster seed: runs of a whole cluster with a mistake in it: the API answers who gets or writes a config map with
 // one uid for all of them. Lists and watches show others.
 
-import { perform, type SeedAnswer, type SeedOrder } from '../../../lib/proof/chaos/index.js'
+import { perform, type SeedAnswer, type SeedOrder } from '../../../lib/proof/workloads/index.js'
 import { cast } from '../../../lib/simulation/node/cluster-seed.js'
 
 const uid = '00000000-0000-4000-8000-000000000000'

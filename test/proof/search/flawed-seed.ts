@@ -2,7 +2,7 @@
 // answers every read from its own state, however old.
 
 import { store } from '../../../actors/store.js'
-import { perform, type SeedAnswer, type SeedOrder } from '../../../lib/proof/chaos/index.js'
+import { perform, type SeedAnswer, type SeedOrder } from '../../../lib/proof/workloads/index.js'
 import type { AnyActor, Context } from '../../../lib/runtime/actor/index.js'
 import type { StoreRange } from '../../../lib/store/storage/index.js'
 

@@ -5,8 +5,8 @@
 import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import { exercised } from '../../../bin/commands/sim/summary.js'
-import { commandOf, type RunOptions, type WorkloadName, workloads } from '../../../lib/proof/chaos/index.js'
 import { type Lot, type LotFound, rareText, search } from '../../../lib/proof/search/search.js'
+import { commandOf, type RunOptions, type WorkloadName, workloads } from '../../../lib/proof/workloads/index.js'
 import { here } from './here.js'
 
 const isLong = process.env.KABUKI_LONG !== undefined

@@ -2,10 +2,10 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { commandOf, isFailing, type SeedAnswer } from '../../../lib/proof/chaos/index.js'
 import { apiGuarantees, checkHistory, decodeHistory } from '../../../lib/proof/check/index.js'
 import { writeFailure } from '../../../lib/proof/search/failure-files.js'
 import { shrunk } from '../../../lib/proof/search/shrinking.js'
+import { commandOf, isFailing, type SeedAnswer } from '../../../lib/proof/workloads/index.js'
 import { here } from './here.js'
 
 const module = new URL('./flawed-seed.js', import.meta.url).href

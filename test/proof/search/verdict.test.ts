@@ -6,9 +6,9 @@ import * as path from 'node:path'
 import t from 'tap'
 import { record } from '../../../bin/commands/sim/record.js'
 import { summary, type Told } from '../../../bin/commands/sim/summary.js'
-import { type SeedAnswer, workloads } from '../../../lib/proof/chaos/index.js'
 import { writeFailure } from '../../../lib/proof/search/failure-files.js'
 import { type Found, isSound, type Lot, type SeedRunner, search } from '../../../lib/proof/search/search.js'
+import { type SeedAnswer, workloads } from '../../../lib/proof/workloads/index.js'
 import type { SeedTask } from '../../../lib/runtime/threads/seed-pool.js'
 
 const { wanted, faults } = workloads.kv

@@ -4,7 +4,7 @@
 
 import t from 'tap'
 import { load } from '../../../actors/roster.js'
-import { perform, type WorkloadName, workloads } from '../../../lib/proof/chaos/index.js'
+import { perform, type WorkloadName, workloads } from '../../../lib/proof/workloads/index.js'
 import { cast, runSeed as clusterSeed } from '../../../lib/simulation/node/cluster-seed.js'
 import { runSeed as storeSeed } from '../../../lib/simulation/node/store-seed.js'
 import { wireCopy } from '../../../lib/simulation/node/wire-copy.js'

@@ -2,7 +2,7 @@
 // was paused before it told of it.
 
 import t from 'tap'
-import { Removals } from '../../../lib/proof/chaos/store/removals.js'
+import { Removals } from '../../../lib/proof/workloads/store/removals.js'
 
 const said = (address: string, fields: Record<string, string>) => ({ atUs: 0, address, event: 'membership changed', fields })
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
 import { ensurePki } from '../../../lib/cluster/index.js'
-import { Connection } from '../../../lib/proof/live/connection.js'
+import { Connection } from '../../../lib/proof/chaos-run/connection.js'
 
 t.test('a watch that is refused in plain text has no events', async t => {
   const directory = mkdtempSync(path.join(tmpdir(), 'kabuki-test-'))

@@ -3,9 +3,9 @@
 import t from 'tap'
 import { catalogue, readFault } from '../../../lib/faults/index.js'
 import { controllerNamed } from '../../../lib/kubernetes/controllers/index.js'
-import { Breaker } from '../../../lib/proof/live/breaker.js'
-import { isDrawable, liveFaultKinds, planLiveFaults } from '../../../lib/proof/live/fault-plan.js'
-import { targetsOf } from '../../../lib/proof/live/target.js'
+import { Breaker } from '../../../lib/proof/chaos-run/breaker.js'
+import { isDrawable, liveFaultKinds, planLiveFaults } from '../../../lib/proof/chaos-run/fault-plan.js'
+import { targetsOf } from '../../../lib/proof/chaos-run/target.js'
 
 const actor = (address, facts = {}) => ({ address, actor: address.split('/')[1], thread: address, state: 'running', ...facts })
 const status = {

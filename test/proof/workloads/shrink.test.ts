@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type Case, commandOf, type Shrinkage, shrink, type Trial } from '../../../lib/proof/chaos/index.js'
+import { type Case, commandOf, type Shrinkage, shrink, type Trial } from '../../../lib/proof/workloads/index.js'
 
 const limits = { forMs: 12_000, forMsMin: 500 }
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)

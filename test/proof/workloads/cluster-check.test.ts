@@ -1,9 +1,9 @@
 // What is checked of a whole cluster, on small histories: each that breaks a promise is told from one that does not.
 
 import t from 'tap'
-import type { ClusterHistory } from '../../../lib/proof/chaos/cluster/history.js'
-import { checkQuotas, type LawState, lawsMissing, withinQuota } from '../../../lib/proof/chaos/cluster/laws.js'
-import { asMany, checkHistory, keepOwned, keepReplicas, owned } from '../../../lib/proof/chaos/cluster/promises/index.js'
+import type { ClusterHistory } from '../../../lib/proof/workloads/cluster/history.js'
+import { checkQuotas, type LawState, lawsMissing, withinQuota } from '../../../lib/proof/workloads/cluster/laws.js'
+import { asMany, checkHistory, keepOwned, keepReplicas, owned } from '../../../lib/proof/workloads/cluster/promises/index.js'
 
 /** A replica set asks for so many pods; or a pod of the replica set of that uid comes to live, is over, or is gone. */
 type Step = readonly [what: 'asks', uid: string, replicas: number] | readonly [what: 'lives' | 'ends' | 'gone', uid: string, pod: string]
