@@ -1,4 +1,4 @@
-// Costs: what a node and a pod take of a cluster of several kabukis on one etcd. docs/machines.md computes its limits from these.
+// Costs: what a node and a pod take of a cluster of several kabukis on one etcd. docs/reference/machines.md computes its limits from these.
 //
 // "API thread" is the processor time of the one thread that serves a member's API. A member that "follows" has no clients: it only keeps
 // its caches up to date. Figures include what the cluster does when idle, which is small beside them.

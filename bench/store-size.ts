@@ -1,5 +1,5 @@
 // store-size: how long a member takes to begin, over a long log and over many keys, what a key costs in memory, and what it costs
-// to fill segments with zeros ahead rather than to write over old ones (docs/store.md).
+// to fill segments with zeros ahead rather than to write over old ones (docs/reference/store.md).
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'

@@ -151,7 +151,7 @@ program
   .description(
     'judge a recorded history; exits with 0: passed, 1: a promise is broken, 2: the history cannot be read, 3: undecided within the bound'
   )
-  .argument('<file>', 'JSON lines, as docs/checking.md has them; -: from standard input', filePath)
+  .argument('<file>', 'JSON lines, as docs/reference/checking.md has them; -: from standard input', filePath)
   .option('--html <file>', 'write a page that shows the history, and what is wrong with it', filePath)
   .option('--trace <file>', 'write the same for the page that shows clusters; .gz: compressed', filePath)
   .addOption(output())

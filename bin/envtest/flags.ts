@@ -1,5 +1,5 @@
 // Flags: the command line of etcd and kube-apiserver, as envtest and its kin write it: `--name=value`, `--name value`, `-name value`, and
-// switches without a value (docs/envtest.md).
+// switches without a value (docs/reference/envtest.md).
 //
 // Guarantee: a flag counts, or changes nothing here and is told of, or is refused. None is taken and forgotten.
 

@@ -1,4 +1,4 @@
-// An operator with a bug that no test without faults shows. docs/explore.md finds it.
+// An operator with a bug that no test without faults shows. docs/reference/explore.md finds it.
 //
 // A Site gets a ConfigMap with its greeting, and a Deployment whose pods read that when they start. So a new greeting needs new pods.
 // With `--mended` it does not have the bug.

@@ -1,6 +1,6 @@
 // Known: the one list of what differs by intent, each with its reason. Anything else fails the comparison.
 //
-// "It saves a write" or "it saves some code" is no reason. What a client can observe also has a line in docs/fidelity.
+// "It saves a write" or "it saves some code" is no reason. What a client can observe also has a line in docs/reference/fidelity.
 
 import { knownOfFields } from './fields/known.js'
 
@@ -49,7 +49,7 @@ export const known: readonly Known[] = [
     why: 'actors and faults are a group of their own, which a test uses to break its cluster; it has no APIService and no definition'
   },
 
-  // Absent, and said so in docs/fidelity.
+  // Absent, and said so in docs/reference/fidelity.
   {
     at: /^new-server/,
     is: /^\[kube-system\/(apiserver-\w+|kube-apiserver-legacy-service-account-token-tracking)\]: .* \| absent$/,

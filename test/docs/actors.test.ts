@@ -1,4 +1,4 @@
-// docs/actors.md: its commands run in an empty project, on the packed tarball, and say what the page says. Its code compiles under `strict`.
+// docs/reference/actors.md: its commands run in an empty project, on the packed tarball, and say what the page says. Its code compiles under `strict`.
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -17,7 +17,7 @@ const commandMsMax = 600_000
 const pageMsMax = 60_000
 const turnMsMax = 0.05
 const nothing = /(?!)/g
-const text = readFileSync('docs/actors.md', 'utf8')
+const text = readFileSync('docs/reference/actors.md', 'utf8')
 
 t.test('from the tarball, by the commands of the page', long, async t => {
   const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-actors-'))
@@ -52,7 +52,9 @@ t.test('from the tarball, by the commands of the page', long, async t => {
     t.equal(sight(wanted, printed.split('\n'), { free: nothing }).missing, undefined, `actors.md:${line} says what the page says`, ran)
   }
 
-  const code = [text, readFileSync('docs/actor-model.md', 'utf8')].flatMap(page => page.match(/(?<=^```ts\n)import .*?(?=^```)/gms) ?? [])
+  const code = [text, readFileSync('docs/internals/actor-model.md', 'utf8')].flatMap(
+    page => page.match(/(?<=^```ts\n)import .*?(?=^```)/gms) ?? []
+  )
   t.equal(code.length, 3)
   for (const [at, block] of code.entries()) writeFileSync(path.join(project, `printed-${at}.ts`), block)
   t.strictSame(await shell('npx tsc --strict --noEmit --module nodenext *.ts'), { fails: false, output: '' })

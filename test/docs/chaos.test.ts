@@ -1,11 +1,11 @@
-// docs/chaos.md: its commands run in their order, and say what the page says. They start five clusters, so only `npm run test:long` types them.
+// docs/guides/chaos-test-a-service.md: its commands run in their order, and say what the page says. They start five clusters, so only `npm run test:long` types them.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { readPage } from './page.js'
 import { typeBlocks } from './terminal.js'
 
-const text = readFileSync('docs/chaos.md', 'utf8')
+const text = readFileSync('docs/guides/chaos-test-a-service.md', 'utf8')
 const { blocks } = readPage(text)
 
 t.test('it names every example, and its workflow runs a command that is tested', async t => {

@@ -1,4 +1,4 @@
-// Commands: writes docs/commands.md from the program: `kabuki` as commander holds it, and envtest's two programs as their `--help` lists them.
+// Commands: writes docs/reference/commands.md from the program: `kabuki` as commander holds it, and envtest's two programs as their `--help` lists them.
 
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -9,7 +9,7 @@ const opening = `# Commands and flags
 <!-- \`npm run docs\` writes this page from the program. Change a text in bin/, or in test/docs/commands.ts. -->
 
 Every command of \`kabuki\` with all its flags, including those that \`--help\` leaves out. Where kabuki is installed in a project, write \`npx kabuki\`.
-A duration is written as \`500ms\`, \`30s\`, \`5m\` or \`1h30m\`. See also the [options of \`startCluster\`](in-a-test.md#options) and the [environment variables](annotations.md#environment-variables).`
+A duration is written as \`500ms\`, \`30s\`, \`5m\` or \`1h30m\`. See also the [options of \`startCluster\`](start-cluster.md#options) and the [environment variables](annotations.md#environment-variables).`
 
 /** Most commands have these, so the page describes them once. */
 const shared = ['--data-dir', '--output']

@@ -1,4 +1,4 @@
-// docs/explore.md: its commands run in their order, and say what the page says. They take minutes, so only `npm run test:long` types them.
+// docs/reference/explore.md: its commands run in their order, and say what the page says. They take minutes, so only `npm run test:long` types them.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -6,7 +6,7 @@ import { shellWord } from '../../lib/cluster/index.js'
 import { readPage } from './page.js'
 import { typeBlocks } from './terminal.js'
 
-const text = readFileSync('docs/explore.md', 'utf8')
+const text = readFileSync('docs/reference/explore.md', 'utf8')
 
 t.test('it has a row for each kind of plan', async t => {
   const [, kinds] = /export type PlanKind =([^;]*?)\n\n/.exec(readFileSync('lib/proof/explore/plan.ts', 'utf8'))

@@ -32,19 +32,19 @@ function sourcesOf(...folders: string[]): string {
     .replace(/^ *(\/\/|\/?\*\*? ).*$/gm, '')
 }
 
-t.test('docs/commands.md is what the program says', async t => {
+t.test('docs/reference/commands.md is what the program says', async t => {
   const page = await commandsPage()
-  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/commands.md', page)
-  t.equal(read('docs/commands.md'), page, 'it is current; `npm run docs` writes it anew')
+  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/reference/commands.md', page)
+  t.equal(read('docs/reference/commands.md'), page, 'it is current; `npm run docs` writes it anew')
   for (const flag of ['--twice', '--history', '--oidc-ca-file'])
     t.ok(page.includes(`| \`${flag} `), `${flag}, which is loaded late or hidden`)
 })
 
 // startCluster ---------------------------------------------------------------------------------------
 
-const inATest = read('docs/in-a-test.md')
+const inATest = read('docs/reference/start-cluster.md')
 
-t.test('docs/in-a-test.md has every option of startCluster, with its default and a flag that exists', async t => {
+t.test('docs/reference/start-cluster.md has every option of startCluster, with its default and a flag that exists', async t => {
   const source = read('lib/testing/start-cluster.ts')
   const own = found(/^export interface StartOptions .*?^}/ms.exec(source)[0], /^ {2}readonly (\w+)/gm)
   const historyMs = Number(/historyDefaultMs = ([\d_]+)/.exec(source)[1].replaceAll('_', ''))
@@ -53,12 +53,12 @@ t.test('docs/in-a-test.md has every option of startCluster, with its default and
   const defaults = [...own, ...Object.keys(defaultShape)].map(name => [name, JSON.stringify(usual[name]) ?? '-'])
   const rows = rowsOf(inATest, 'Options').map(row => row.map(cell => cell.replaceAll('`', '')))
   t.strictSame(Object.fromEntries(rows.map(row => row.slice(0, 2))), Object.fromEntries(defaults))
-  const flags = rowsOf(read('docs/commands.md'), 'kabuki up\n').map(([flag]) => /--[\w-]+/.exec(flag)[0])
+  const flags = rowsOf(read('docs/reference/commands.md'), 'kabuki up\n').map(([flag]) => /--[\w-]+/.exec(flag)[0])
   const strange = rows.map(([, , flag]) => flag).filter(flag => !['', '--data-dir', ...flags].includes(flag))
   t.strictSame(strange, [])
 })
 
-t.test('docs/in-a-test.md has every member of the cluster and of its client', async t => {
+t.test('docs/reference/start-cluster.md has every member of the cluster and of its client', async t => {
   const user = { 'client-certificate-data': '', 'client-key-data': '' }
   const config = { clusters: [{ cluster: { server: 'https://127.0.0.1:1', 'certificate-authority-data': '' } }], users: [{ user }] }
   const cluster = new RunningCluster({ kubeconfig: join(t.testdir({ config: JSON.stringify(config) }), 'config') })
@@ -76,7 +76,7 @@ t.test('docs/in-a-test.md has every member of the cluster and of its client', as
 
 // Annotations and variables --------------------------------------------------------------------------
 
-const annotations = read('docs/annotations.md')
+const annotations = read('docs/reference/annotations.md')
 
 /** Names of the same form that are no annotation or label of an object. */
 const others = {
@@ -93,7 +93,7 @@ const others = {
   'prefixes of resources': /^kubernetes\.io\/$|^deviceclass\./
 }
 
-t.test('docs/annotations.md has the annotations and labels of the source, and no others', async t => {
+t.test('docs/reference/annotations.md has the annotations and labels of the source, and no others', async t => {
   const source = sourcesOf('lib/kubernetes', 'lib/containers', 'actors')
   const inSource = [
     ...found(source, /['`]((?:\w[\w.-]*\.)?(?:kubernetes\.io|k8s\.io|kabuki\.dev|cert-manager\.io)\/[\w.-]*)/g),
@@ -107,7 +107,7 @@ t.test('docs/annotations.md has the annotations and labels of the source, and no
   t.strictSame(sorted(onPage.filter(written => !inSource.some(name => covers(written, name)))), [], 'missing in the source')
 })
 
-t.test('docs/annotations.md has the variables that the source reads, and no others', async t => {
+t.test('docs/reference/annotations.md has the variables that the source reads, and no others', async t => {
   // Not the stand-ins, whose `process.env` is their container's.
   const source = sourcesOf('bin', 'lib/runtime', 'lib/io', 'lib/cluster', 'lib/testing', 'lib/containers/registry')
   const inSource = [

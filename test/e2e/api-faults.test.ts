@@ -53,8 +53,8 @@ t.test('rules of the API', { skip, timeout: 300_000 }, async t => {
     for (const rule of rules) t.match(await rule.heal(), /never fired/)
   })
 
-  await t.test('the example of docs/api-faults.md', async t => {
-    const [, code = ''] = /```js\n(.*?)```/s.exec(readFileSync('docs/api-faults.md', 'utf8')) ?? []
+  await t.test('the example of docs/reference/api-faults.md', async t => {
+    const [, code = ''] = /```js\n(.*?)```/s.exec(readFileSync('docs/reference/api-faults.md', 'utf8')) ?? []
     await new Function('cluster', 'assert', `return (async () => { ${code} })()`)(cluster, t)
     t.ok(await exists('once'))
   })

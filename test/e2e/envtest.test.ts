@@ -1,4 +1,4 @@
-// Envtest: etcd and kube-apiserver as their callers start, ask and stop them (docs/envtest.md): controller-runtime with flags after `=`, an
+// Envtest: etcd and kube-apiserver as their callers start, ask and stop them (docs/reference/envtest.md): controller-runtime with flags after `=`, an
 // authority of its own and SIGTERM to the group; fabric8 with flags after a space, keys of RSA and SIGKILL to one process.
 
 import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process'

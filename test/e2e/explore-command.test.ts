@@ -77,7 +77,7 @@ t.test('a finding has its files, its line plays it again, and it can be accepted
 })
 
 t.test('the module of the page plays, and its promises are judged', { skip }, async t => {
-  const [, module] = /```js\n(const site .*?)```/s.exec(readFileSync('docs/explore.md', 'utf8'))
+  const [, module] = /```js\n(const site .*?)```/s.exec(readFileSync('docs/reference/explore.md', 'utf8'))
   const never = "export const eventually = { 'no site says Good day': now => now.find(site)?.spec.greeting === 'Good day' && 'one does' }"
   const folder = project(t, { 'steps.mjs': module, 'strict.mjs': `${module}steps.pop()\n${never}` })
   const listed = await explore(folder, 'steps.mjs', ...quick, '--list', ...operator)

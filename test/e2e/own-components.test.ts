@@ -1,4 +1,4 @@
-// Upstream's kube-scheduler and kube-controller-manager in the place of kabuki's, on loopback, as docs/machines.md starts them.
+// Upstream's kube-scheduler and kube-controller-manager in the place of kabuki's, on loopback, as docs/reference/machines.md starts them.
 
 import { spawn, spawnSync } from 'node:child_process'
 import * as path from 'node:path'

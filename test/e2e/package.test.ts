@@ -47,7 +47,7 @@ t.test('it needs no other package, names the licenses of what it holds, and is s
 t.test('it has all that its pages link to or show, and no pages for maintainers', async t => {
   const exists = existsIn(installed)
   t.strictSame(deadLinks(pagesOf(installed), exists), [])
-  t.strictSame(['docs/fidelity/auth.md', 'docs/contributing'].map(exists), [true, false])
+  t.strictSame(['docs/reference/fidelity/auth.md', 'docs/contributing'].map(exists), [true, false])
 })
 
 t.test('a test of a few lines', async t => {

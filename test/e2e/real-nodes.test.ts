@@ -152,7 +152,7 @@ part('upstream’s scheduler and controller manager take the place of kabuki’s
   await site.kubectl('cordon', second.name)
   await site.kubectl('delete', 'deployment', 'web', '--ignore-not-found', '--wait=false')
   const before = (await site.get('pods', '-l', 'app=web')).items.map(({ metadata }: any) => metadata.name)
-  // Under their own users, as docs/machines.md starts them.
+  // Under their own users, as docs/reference/machines.md starts them.
   const lines = [
     'kube-scheduler --kubeconfig scheduler.conf --secure-port 0',
     'kube-controller-manager --kubeconfig controller-manager.conf --secure-port 0 --use-service-account-credentials --root-ca-file pki/ca.crt'

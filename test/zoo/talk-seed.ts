@@ -1,4 +1,4 @@
-// Talk seed: actors that ask each other, answer late, die and are started again. What they promise each other (docs/actor-model.md)
+// Talk seed: actors that ask each other, answer late, die and are started again. What they promise each other (docs/internals/actor-model.md)
 // is checked by themselves: every question is like no other, and an answer says which it answers.
 
 import { storePorts } from '../../lib/io/simulated/index.js'

@@ -22,7 +22,11 @@ function probes(text: string, before: readonly Probe[] = []): readonly Probe[] {
 
 export const define = (command: Command): void =>
   void command
-    .argument('[file]', 'an experiment to run instead (docs/experiments.md); exits with 0: passed, 1: failed, 2: no verdict', filePath)
+    .argument(
+      '[file]',
+      'an experiment to run instead (docs/reference/experiments.md); exits with 0: passed, 1: failed, 2: no verdict',
+      filePath
+    )
     .addOption(length('--for <duration>', 'how long things break', 60_000))
     .option('--check', 'use the API meanwhile, and check what it promises, and that your workloads recover')
     .option(

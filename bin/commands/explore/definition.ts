@@ -28,7 +28,7 @@ Example:
     ./bin/manager --health-probe-bind-address=127.0.0.1:{port}
 
 In the operator's words, each {port} becomes a free port and {dir} a folder of
-its own. Exit codes: 0 passed, 1 findings, 2 no verdict. See docs/explore.md.`
+its own. Exit codes: 0 passed, 1 findings, 2 no verdict. See docs/reference/explore.md.`
 
 export const define = (command: Command): void =>
   void command

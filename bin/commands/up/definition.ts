@@ -145,7 +145,11 @@ function access(up: Command): void {
 function apiserver(up: Command): void {
   up.optionsGroup('What upstream has off by default:')
     .addOption(new Option('--enable-admission-plugins <name>', 'an admission plugin').choices(['OwnerReferencesPermissionEnforcement']))
-    .option('--feature-gates <gates>', 'features, as ImageVolume=true,AllBeta=false; docs/versions.md lists them', switches('ImageVolume'))
+    .option(
+      '--feature-gates <gates>',
+      'features, as ImageVolume=true,AllBeta=false; docs/reference/versions.md lists them',
+      switches('ImageVolume')
+    )
     .option(
       '--runtime-config <versions>',
       'API versions that are off by default, as admissionregistration.k8s.io/v1beta1=true',

@@ -24,7 +24,7 @@ export const volumeFolders = (dataDir: string, machine: string): VolumeFolders =
 
 const labelLengthMax = 120
 
-/** Where a volume is on disk (docs/volumes.md). The mark says that it was there, also when all of the machine's disk is gone. */
+/** Where a volume is on disk (docs/reference/volumes.md). The mark says that it was there, also when all of the machine's disk is gone. */
 export function volumePaths({ volumes, marks }: VolumeFolders, name: string): { directory: string; index: string; mark: string } {
   const hash = createHash('sha256').update(name).digest('hex')
   const label = path.basename(name).replace(/[^\w.-]/g, '_')

@@ -1,4 +1,4 @@
-// api: a rule for the requests or watches of one client: who, what, when, and one effect (docs/api-faults.md).
+// api: a rule for the requests or watches of one client: who, what, when, and one effect (docs/reference/api-faults.md).
 
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import { type KindNames, names, ownGroup } from '../../kubernetes/names/index.js'

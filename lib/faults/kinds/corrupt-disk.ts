@@ -1,5 +1,5 @@
 // corrupt-disk: damages the log of a store member. Damage shows only when the log is read, so the member is killed too; with `forMs` it stays
-// down that long. No heal takes damage back: the member finds it, and fetches the state of the others (docs/store.md).
+// down that long. No heal takes damage back: the member finds it, and fetches the state of the others (docs/reference/store.md).
 //
 // Guarantee: without `acceptLoss` it is done only while a majority of all members is whole without those that it hits.
 

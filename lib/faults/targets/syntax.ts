@@ -1,4 +1,4 @@
-// Syntax: what a target says, before anybody looks whether it is there. docs/faults.md has the forms.
+// Syntax: what a target says, before anybody looks whether it is there. docs/reference/faults.md has the forms.
 
 import { parseLabelSelector, type Selector } from '../../kubernetes/object/index.js'
 import { FaultError } from '../fault.js'

@@ -1,4 +1,4 @@
-// Experiment: a cluster, what is done to it, and what has to hold, as plain data that was checked. docs/experiments.md has the format.
+// Experiment: a cluster, what is done to it, and what has to hold, as plain data that was checked. docs/reference/experiments.md has the format.
 
 import type { Fault } from '../../faults/index.js'
 import type { KubernetesVersion } from '../../kubernetes/gates/index.js'

@@ -2,7 +2,7 @@
 //
 // An actor is a value: a protocol, a function that makes its first state, and synchronous handlers that
 // record what they want done. The cell (cell.ts) calls them and yields effects as data; a host performs
-// the effects, on worker threads (lib/runtime/threads) or under virtual time (lib/runtime/sim). docs/actor-model.md states
+// the effects, on worker threads (lib/runtime/threads) or under virtual time (lib/runtime/sim). docs/internals/actor-model.md states
 // what is promised about order, delivery, failure and death, and what is not.
 
 /** A protocol names every message an actor accepts, its body (at most one) and its answer. */

@@ -1,5 +1,5 @@
 // Full disks: which members have no room for writes, as far as a leader has heard: the alarm NOSPACE of a disk. A fact of now, beside the
-// log: where the disks of a majority are full nothing enters that, and it ends by itself, as the cause does (docs/store.md).
+// log: where the disks of a majority are full nothing enters that, and it ends by itself, as the cause does (docs/reference/store.md).
 //
 // A member over a full disk says so to whoever leads, every second, and says once that it has space again. What is not repeated is
 // forgotten, so that nothing rests on a message that arrives.

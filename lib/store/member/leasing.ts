@@ -6,7 +6,7 @@
 // and a deposed leader may, and may even have leases revoked (etcd #12528, #15247). A lease whose time is over is told gone only once its revocation is applied.
 // A leader gives every lease its whole time, or what its checkpoint left, when it has applied an entry of its own term: then it knows
 // all that was granted and revoked before it.
-// Time is `real`: the monotonic clock of the leader's machine. See docs/store.md.
+// Time is `real`: the monotonic clock of the leader's machine. See docs/reference/store.md.
 
 import { ask, type Context, type Later, type Refusal, refuse } from '../../runtime/actor/index.js'
 import { type CommandResult, LeaseClock, leaseTtlSecondsMax } from '../mvcc/index.js'

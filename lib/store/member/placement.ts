@@ -11,7 +11,7 @@ export interface StorePlace {
   displace(child: { readonly address: string }): void
 }
 
-/** An actor that runs in the thread of each member (docs/etcd.md). Its arguments are the same everywhere. */
+/** An actor that runs in the thread of each member (docs/reference/etcd.md). Its arguments are the same everywhere. */
 export interface Beside {
   readonly actor: string
   readonly args: unknown

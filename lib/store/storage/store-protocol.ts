@@ -3,7 +3,7 @@
 // Any member answers: one that does not lead passes on what only a leader may answer. A refusal has a code of
 // `refusalCodes` and as its detail etcd's own text where etcd has one. All are definite but `leader lost`: it may have happened.
 // Keys are binary strings, a character a byte. A lease's id is a positive safe integer. Its time is the store's own, monotonic
-// (`real`), never the cluster's clock, which can be advanced; see docs/store.md.
+// (`real`), never the cluster's clock, which can be advanced; see docs/reference/store.md.
 //
 // Who asks may be said with each request (store-auth.ts). While auth is on, one from outside is refused with `user empty`,
 // `invalid auth token`, `permission denied`, or `auth revision old`: then users or roles changed under it, and it may be asked again.

@@ -18,7 +18,7 @@ import { writeFindingFiles } from './finding-files.js'
 import type { Progress } from './options.js'
 import { type ExploreStep, readWorkload } from './steps.js'
 
-/** docs/explore.md describes each. */
+/** docs/reference/explore.md describes each. */
 export interface ExploreOptions
   extends Pick<RunOptions, 'crds' | 'rbac' | 'webhooks' | 'namespace' | 'env' | 'isolate'>,
     Pick<CheckOptions, 'always' | 'eventually'> {

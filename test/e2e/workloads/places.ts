@@ -19,7 +19,7 @@ profiles:
 
 /** What the cluster is started with on which the topics play: those ways, and the plugin that the documentation shows. */
 export function ownScheduling(dataDir: string): readonly string[] {
-  const docs = readFileSync(new URL('../../../../docs/scheduling.md', import.meta.url), 'utf8')
+  const docs = readFileSync(new URL('../../../../docs/reference/scheduling.md', import.meta.url), 'utf8')
   const plugin = /```js\n([\s\S]+?)```/.exec(docs)?.[1] ?? ''
   const files = { 'scheduler.yaml': schedulerConfiguration, 'luck.mjs': plugin }
   for (const [name, text] of Object.entries(files)) writeFileSync(join(dataDir, name), text)

@@ -47,7 +47,7 @@ t.test('data of a version that this kabuki lacks is refused', async t => {
 })
 
 t.test('the manual names every gate that can be switched', async t => {
-  const page = readFileSync('docs/versions.md', 'utf8')
+  const page = readFileSync('docs/reference/versions.md', 'utf8')
   t.strictSame(
     gateNames.filter(name => !page.includes(`\`${name}\``)),
     []

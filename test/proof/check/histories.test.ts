@@ -103,8 +103,8 @@ t.test('there are enough of them, and all kinds', async t => {
   )
 })
 
-t.test('the examples in docs/checking.md pass', async t => {
-  const page = readFileSync(new URL('../../../../docs/checking.md', import.meta.url), 'utf8')
+t.test('the examples in docs/reference/checking.md pass', async t => {
+  const page = readFileSync(new URL('../../../../docs/reference/checking.md', import.meta.url), 'utf8')
   const blocks = [...page.matchAll(/```\n(\{.*?)```/gs)].map(([, block = '']) => block)
   // A header of a store stands alone, and the lines of its operations and watches go with it.
   const whole = blocks.filter(block => block.startsWith('{"format"') && block.trim().includes('\n'))

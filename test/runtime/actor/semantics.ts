@@ -1,4 +1,4 @@
-// Semantics: what docs/actor-model.md promises, as one suite for every host.
+// Semantics: what docs/internals/actor-model.md promises, as one suite for every host.
 
 import t from 'tap'
 import { death } from './death.js'

@@ -153,7 +153,7 @@ export class Cluster {
     member.lost = true
   }
 
-  /** As a store does (docs/store.md): asks to be demoted, and once it is, begins anew with its leader's state. To be called again until it has. */
+  /** As a store does (docs/reference/store.md): asks to be demoted, and once it is, begins anew with its leader's state. To be called again until it has. */
   rejoin(id: string, leader: string): void {
     const member = this.member(id)
     const { raft, applied } = this.member(leader)

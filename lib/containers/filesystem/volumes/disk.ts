@@ -1,4 +1,4 @@
-// VolumeDisk: where a machine keeps the volumes that outlast it: for each a directory of real files, and an index (docs/volumes.md).
+// VolumeDisk: where a machine keeps the volumes that outlast it: for each a directory of real files, and an index (docs/reference/volumes.md).
 //
 // A volume exists from the moment that its index does. Its directory is filled under another name before that, and takes that name again
 // before the index is removed. So after a crash a volume is there whole or not at all, and a directory or an index without the other is

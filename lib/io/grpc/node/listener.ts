@@ -2,7 +2,7 @@
 //
 // Bounds: connections, streams of one, calls of all, time for the handshake. What is no HTTP/2 closes that connection only.
 //
-// It stands on node:http2, not on grpc-js's server: that costs 88 µs of processor a call, this 51 (docs/etcd.md).
+// It stands on node:http2, not on grpc-js's server: that costs 88 µs of processor a call, this 51 (docs/reference/etcd.md).
 
 import { constants as tlsConstants } from 'node:crypto'
 import {

@@ -1,4 +1,4 @@
-// ApiRule: a fault of the API: whose requests, which of them, when, and one effect (docs/api-faults.md).
+// ApiRule: a fault of the API: whose requests, which of them, when, and one effect (docs/reference/api-faults.md).
 //
 // An apiserver only matches. Whether a rule fires is decided by one counter for the whole cluster, so that "the third" and "twice" hold across
 // several servers and their restarts.

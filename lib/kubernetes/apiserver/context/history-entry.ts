@@ -1,4 +1,4 @@
-// HistoryEntry: one request, as the history of a cluster has it: who asked what, the answer's code, and what it stored (docs/in-a-test.md).
+// HistoryEntry: one request, as the history of a cluster has it: who asked what, the answer's code, and what it stored (docs/reference/start-cluster.md).
 //
 // It holds nothing of an object but its name.
 

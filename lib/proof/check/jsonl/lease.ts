@@ -1,4 +1,4 @@
-// JSON lines of leases: what clients asked of leases and were told, written and read. The whole of it is in docs/checking.md.
+// JSON lines of leases: what clients asked of leases and were told, written and read. The whole of it is in docs/reference/checking.md.
 
 import type { LeaseClocks, LeaseHistory, LeaseLook, LeaseOperation } from '../lease/lease.js'
 import type { Fields } from './fields.js'

@@ -28,7 +28,7 @@ export interface MoverOptions {
   readonly random: Random
   /** Of wishes, those to have several members replaced at once; what of them is drawn apart. */
   readonly replacing: { readonly share: number; readonly random: Random }
-  /** A disk may decay: with fewer voters than three a member cannot be healed (docs/store.md). */
+  /** A disk may decay: with fewer voters than three a member cannot be healed (docs/reference/store.md). */
   readonly votersMin: number
   /** That member's store is to run from now on. */
   readonly start: (address: string) => void

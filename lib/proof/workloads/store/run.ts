@@ -342,7 +342,7 @@ export class StoreRun {
     const members = this.#mover?.voters ?? this.#plan.members
     const stranded = Math.min(this.#plan.stranded, (members.length - 1) >> 1)
     if (stranded === 0) return true
-    // Those whose disks decayed are left behind first, and the others of them may wait: a damaged member needs a majority beside itself (docs/store.md).
+    // Those whose disks decayed are left behind first, and the others of them may wait: a damaged member needs a majority beside itself (docs/reference/store.md).
     const machines = [...members.slice(strandedFirst), ...members.slice(0, strandedFirst)].map(member => machineOf(member))
     const order = [...machines.filter(name => this.#decayed.has(name)), ...machines.filter(name => !this.#decayed.has(name))]
     const behind = new Set(this.#nemesis.heal(order.slice(0, stranded)))
