@@ -3,7 +3,7 @@
 import type { ServerProtocol } from '../kubernetes/apiserver/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import { escapeForYaml } from '../runtime/std/index.js'
-import type { Cluster } from './cluster.js'
+import type { ClusterActors } from './cluster-info.js'
 
 export interface ApiAnswer<T> {
   /** 0: no API server answered, and a write may or may not have happened. */
@@ -21,7 +21,7 @@ const contentTypes: Partial<Record<Method, string>> = {
 }
 
 /** Tries each API server that runs. A PATCH is a strategic merge, an APPLY a server-side apply. */
-export async function askApi<T>({ plan, runtime }: Cluster, method: Method, path: string, sent?: object): Promise<ApiAnswer<T>> {
+export async function askApi<T>({ plan, runtime }: ClusterActors, method: Method, path: string, sent?: object): Promise<ApiAnswer<T>> {
   const contentType = contentTypes[method] ?? 'application/json'
   const request = {
     method: method === 'APPLY' ? 'PATCH' : method,

@@ -13,7 +13,7 @@ import {
 } from '../plan/index.js'
 import { machineOf } from '../runtime/actor/index.js'
 import { type ClusterOptions, etcdPortsOf, keptInOf } from './cluster-options.js'
-import { answerControl } from './control/control.js'
+import { answerControl, type ControlledCluster } from './control/control.js'
 import type { Experiments } from './control/experiments.js'
 import type { History } from './control/history.js'
 import { ActionLog } from './control/page.js'
@@ -44,25 +44,20 @@ export class ClusterStopped extends Error {
 
 const readyTimeoutMs = 60_000
 
-export class Cluster {
+export class Cluster implements ControlledCluster {
   readonly id: string
   readonly dataDir: string
   readonly apiUrl: string
-  /** Where other machines find the API; undefined: nowhere. */
   readonly advertisedUrl: string | undefined
-  /** Where browsers find it; undefined: it has no page. Whoever knows this address may do anything to the cluster. */
   readonly pageUrl: string | undefined
   readonly kubeconfig: string
-  /** The real etcd that keeps it, and where in it; empty: stores of its own do. */
   readonly keptIn: string
-  /** Its place among the kabukis on that etcd, and its number there. */
   readonly membership: Membership | undefined
   readonly member: number
   /** Why it has stopped by itself: it is a member no more. */
   expelled: string | undefined
   readonly runtime: ClusterRuntime
   readonly shape: ClusterShape
-  /** It changes as nodes come and go. */
   plan: ClusterPlan
   readonly actions = new ActionLog()
   /** What `reset` goes back to. */
@@ -124,7 +119,6 @@ export class Cluster {
     return this.#objects as Objects
   }
 
-  /** Undefined: nobody has asked for a fault yet. */
   get faultsIfAny(): FaultDriver | undefined {
     return this.#faults
   }

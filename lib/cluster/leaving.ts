@@ -5,12 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { SupervisorProtocol } from '../../actors/supervisor.js'
 import type { ServerProtocol } from '../kubernetes/apiserver/index.js'
 import type { Ref } from '../runtime/actor/index.js'
-import type { Cluster } from './cluster.js'
+import type { ClusterActors } from './cluster-info.js'
 
 const leavingMs = 2_000
 const elected = ['scheduler', 'controller-manager']
 
-export async function giveLeasesBack({ plan, runtime }: Cluster): Promise<void> {
+export async function giveLeasesBack({ plan, runtime }: ClusterActors): Promise<void> {
   const children = plan.machines.flatMap(({ name, children }) => children.map(child => ({ ...child, machine: name })))
   const resign = async ({ machine, address }: (typeof children)[number]): Promise<void> => {
     await runtime.call(`root/${machine}` as Ref<SupervisorProtocol>, leavingMs, 'drop', { address })

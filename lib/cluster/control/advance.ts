@@ -1,6 +1,11 @@
 // Advance: moves a cluster's time far, in steps, so that what one component does at its time comes before what others do later.
 
-import type { ClockParams } from './control.js'
+export interface ClockParams {
+  readonly advanceMs?: number
+  /** How much of it at a time; what falls due within a step does so together. */
+  readonly stepMs?: number
+  readonly scale?: number
+}
 
 // A step waits until what fell due in every thread has run: some milliseconds, more on a busy machine.
 const fineStepMs = 1_000

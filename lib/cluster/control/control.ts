@@ -5,35 +5,41 @@ import type { ControlRequest } from '../../io/control/node/index.js'
 import type { OwnRequest } from '../../kubernetes/apiserver/index.js'
 import type { Probe } from '../../proof/probe/index.js'
 import { scaleMax } from '../../runtime/threads/index.js'
-import type { Cluster } from '../cluster.js'
 import { clusterPid } from '../namespaces/index.js'
+import type { Objects } from '../objects/objects.js'
 import type { ClientName } from '../pki/pki.js'
+import type { ClockParams } from './advance.js'
 import type { NewController } from './controllers.js'
 import type { DrainParams } from './drain.js'
+import type { Experiments } from './experiments.js'
+import type { ProbedCluster } from './first-write.js'
 import type { HistoryOptions, Whose } from './history.js'
 import type { NamedProgram } from './images.js'
 import type { JoinParams } from './join.js'
 import type { NodeOptions } from './nodes.js'
 import { openPage } from './page.js'
 import { type PastParams, pastOf } from './past.js'
-import { type ResetOptions, remember, reset } from './reset.js'
+import { type Remembered, type ResetOptions, type ResettableCluster, remember, reset } from './reset.js'
 import { explainRoute } from './route.js'
 import { routesOf } from './routes.js'
-import type { SettleParams } from './settle.js'
-import { statusOf } from './status.js'
+import type { SettleParams, SettlingCluster } from './settle.js'
+import { type StatusSource, statusOf } from './status.js'
 import { changeMembers, type MembersParams, type ReplaceParams, replaceMembers } from './store-members.js'
 import { freshSnapshot, type SnapshotPartParams, snapshotPart } from './store-snapshot.js'
 
-export interface ClockParams {
-  readonly advanceMs?: number
-  /** How much of it at a time; what falls due within a step does so together. */
-  readonly stepMs?: number
-  readonly scale?: number
+export interface ControlledCluster extends StatusSource, ProbedCluster, SettlingCluster, ResettableCluster {
+  plan: ResettableCluster['plan']
+  readonly ended: Promise<void>
+  remembered: Remembered | undefined
+  experiments: Experiments | undefined
+  objects(): Promise<Objects>
+  certify(client?: ClientName): Promise<object>
+  stop(): Promise<void>
 }
 
 export const clusterStops = 'the cluster is being stopped'
 
-export async function answerControl(cluster: Cluster, { method, params }: ControlRequest): Promise<unknown> {
+export async function answerControl(cluster: ControlledCluster, { method, params }: ControlRequest): Promise<unknown> {
   switch (method) {
     case 'ping':
       return { pid: clusterPid(), id: cluster.id }
@@ -70,7 +76,7 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
     case 'certify':
       return cluster.certify((params as { readonly client?: ClientName } | undefined)?.client)
     case 'past':
-      return pastOf(cluster, params as PastParams)
+      return pastOf(cluster, cluster.remembered, params as PastParams)
     case 'history':
       return cluster.history.read(params as HistoryOptions)
     case 'leaseWriters':
@@ -94,7 +100,7 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
   }
 }
 
-async function whenReady(cluster: Cluster): Promise<unknown> {
+async function whenReady(cluster: ControlledCluster): Promise<unknown> {
   await cluster.ready()
   return {
     pid: clusterPid(),
@@ -109,7 +115,7 @@ async function whenReady(cluster: Cluster): Promise<unknown> {
 }
 
 /** The code that runs them is loaded for the first that is started. */
-async function answerAboutExperiments(cluster: Cluster, method: string, params: unknown): Promise<unknown> {
+async function answerAboutExperiments(cluster: ControlledCluster, method: string, params: unknown): Promise<unknown> {
   if (method === 'startExperiment') {
     const { Experiments } = await import('./experiments.js')
     cluster.experiments ??= new Experiments(cluster, (method, params) => answerControl(cluster, { method, params }))
@@ -119,7 +125,7 @@ async function answerAboutExperiments(cluster: Cluster, method: string, params: 
 }
 
 /** What is asked about nodes, their images, users' controllers, and the members of the store. */
-function answerAboutMachines(cluster: Cluster, method: string, params: unknown): unknown {
+function answerAboutMachines(cluster: ControlledCluster, method: string, params: unknown): unknown {
   switch (method) {
     case 'members':
       return changeMembers(cluster, params as MembersParams)
@@ -160,13 +166,13 @@ function answerAboutMachines(cluster: Cluster, method: string, params: unknown):
   }
 }
 
-async function answerAboutMembers(cluster: Cluster, method: string, params: unknown): Promise<unknown> {
+async function answerAboutMembers(cluster: ControlledCluster, method: string, params: unknown): Promise<unknown> {
   const { membershipOf, removeMember } = await import('./members.js')
   if (method === 'removeMember') return removeMember(cluster, params as { readonly number: number })
   return method === 'memberKeys' ? membershipOf(cluster).handOver() : membershipOf(cluster).list()
 }
 
-async function moveClock(cluster: Cluster, { advanceMs, stepMs, scale }: ClockParams): Promise<unknown> {
+async function moveClock(cluster: ControlledCluster, { advanceMs, stepMs, scale }: ClockParams): Promise<unknown> {
   const { runtime } = cluster
   if (scale !== undefined && !(scale > 0 && scale <= scaleMax)) throw new Error(`a scale lies above 0 and up to ${scaleMax}`)
   if (stepMs !== undefined && !(stepMs > 0)) throw new Error('a step of the clock takes some time')

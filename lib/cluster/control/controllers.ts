@@ -12,7 +12,7 @@ import type { Ref } from '../../runtime/actor/index.js'
 import type { Controller } from '../../system/door/index.js'
 import { readAddedControllers, removeAddedController, writeAddedController } from '../added-controllers.js'
 import { type ApiAnswer, askApi } from '../api.js'
-import type { Cluster } from '../cluster.js'
+import type { ChangeableCluster } from './machines.js'
 import { endMachine } from './machines.js'
 
 export interface NewController extends Omit<Controller, 'reconcile'> {
@@ -38,9 +38,9 @@ const lookMs = 20
 const syncMsMax = 30_000
 
 const userOf = (name: string): string => `kabuki:${controllerMachine(name)}`
-const namesIn = ({ dataDir }: Cluster): string[] => readAddedControllers(dataDir).map(({ name }) => name)
+const namesIn = ({ dataDir }: ChangeableCluster): string[] => readAddedControllers(dataDir).map(({ name }) => name)
 
-export async function addController(cluster: Cluster, asked: NewController): Promise<ControllerChanged> {
+export async function addController(cluster: ChangeableCluster, asked: NewController): Promise<ControllerChanged> {
   const { name, owns = [], rules = [], module } = asked
   if (!namePattern.test(name) || name === 'manager')
     throw new Error(`${JSON.stringify(name)} is no name for a controller: take up to 40 of a-z, 0-9 and -, and not "manager"`)
@@ -70,7 +70,7 @@ export async function addController(cluster: Cluster, asked: NewController): Pro
   return { name, done: `${isReplaced ? 'replaced' : 'added'} ${name}: it runs on ${machine}, as the user ${userOf(name)}\nits log: ${log}` }
 }
 
-export async function removeController(cluster: Cluster, { name }: { readonly name: string }): Promise<ControllerChanged> {
+export async function removeController(cluster: ChangeableCluster, { name }: { readonly name: string }): Promise<ControllerChanged> {
   const names = namesIn(cluster)
   if (!names.includes(name))
     throw new Error(`no controller ${JSON.stringify(name)} was added${names.length === 0 ? '' : `, only ${names.join(', ')}`}`)
@@ -87,7 +87,7 @@ export async function removeController(cluster: Cluster, { name }: { readonly na
   return { name, done: `removed ${name}; the objects that it made stay` }
 }
 
-async function resourceOf(cluster: Cluster, { apiVersion, kind }: Controller['for']): Promise<Resource> {
+async function resourceOf(cluster: ChangeableCluster, { apiVersion, kind }: Controller['for']): Promise<Resource> {
   const [, group = '', version] = /^(?:([\w.-]+)\/)?(\w+)$/.exec(apiVersion) ?? []
   if (version === undefined) throw new Error(`${JSON.stringify(apiVersion)} is no apiVersion, such as v1 or apps/v1`)
   const served = await askApi<Served>(cluster, 'GET', `/${group === '' ? 'api' : 'apis'}/${apiVersion}`)
@@ -99,7 +99,7 @@ async function resourceOf(cluster: Cluster, { apiVersion, kind }: Controller['fo
 }
 
 /** The API judges the rules. Both kinds are created by an update. */
-async function grant(cluster: Cluster, name: string, rules: readonly object[]): Promise<void> {
+async function grant(cluster: ChangeableCluster, name: string, rules: readonly object[]): Promise<void> {
   const put = async (kind: string, fields: object): Promise<unknown> => {
     const object = { apiVersion: `${rbac}/v1`, kind, metadata: { name }, ...fields }
     return answered(await askApi(cluster, 'PUT', `/apis/${rbac}/v1/${kind.toLowerCase()}s/${name}`, object), 'no controller was added')
@@ -112,7 +112,7 @@ async function grant(cluster: Cluster, name: string, rules: readonly object[]): 
 }
 
 /** Resolves when it has listed all that it watches. */
-async function begin(cluster: Cluster, machine: MachinePlan): Promise<void> {
+async function begin(cluster: ChangeableCluster, machine: MachinePlan): Promise<void> {
   const { runtime } = cluster
   const address = machine.children[0]?.address as Ref<ReconcilerProtocol>
   await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, askMs, 'add', supervisorSpec(machine))

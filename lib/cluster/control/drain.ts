@@ -3,7 +3,7 @@
 // Guarantee: unless forced, pods go only by eviction, and the Node is deleted only once its kubelet has said that they have ended.
 
 import { answered, askApi } from '../api.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterActors } from '../cluster-info.js'
 import { deletePods, noSuchNode } from './nodes.js'
 
 export interface DrainParams {
@@ -47,7 +47,7 @@ interface Refused {
 const namedMax = 5
 const nameForm = /^[a-z0-9][a-z0-9.-]*$/
 
-export async function drainNode(cluster: Cluster, { name, force, isLast }: DrainParams): Promise<Drained> {
+export async function drainNode(cluster: ClusterActors, { name, force, isLast }: DrainParams): Promise<Drained> {
   const path = `/api/v1/nodes/${name}`
   const failed = `${name} was not removed`
   const node = nameForm.test(name) ? answered(await askApi<Node>(cluster, 'GET', path), failed) : {}
@@ -77,7 +77,7 @@ export async function drainNode(cluster: Cluster, { name, force, isLast }: Drain
 }
 
 /** Answers why not. */
-async function evict(cluster: Cluster, { metadata: { namespace, name, uid } }: Pod): Promise<string | undefined> {
+async function evict(cluster: ClusterActors, { metadata: { namespace, name, uid } }: Pod): Promise<string | undefined> {
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name }, deleteOptions: { preconditions: { uid } } }
   const { status, body } = await askApi<Refused>(cluster, 'POST', `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, eviction)
   if (status === 404 || (status >= 200 && status < 300)) return undefined

@@ -4,19 +4,19 @@
 import { defaultShape } from '../../plan/index.js'
 import { runOnThreads } from '../../proof/chaos-run/index.js'
 import { asGuest, type Progress, type Report, readGiven, refusedReport, seedDefault } from '../../proof/experiment/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterInfo } from '../cluster-info.js'
 import { advance } from './advance.js'
 
 type Control = (method: string, params: object) => Promise<unknown>
 
 export class Experiments {
-  readonly #cluster: Cluster
+  readonly #cluster: ClusterInfo
   readonly #control: Control
   /** Of the one that runs, or else of the last. */
   progress: Progress | undefined
   #stopping = new AbortController()
 
-  constructor(cluster: Cluster, control: Control) {
+  constructor(cluster: ClusterInfo & { readonly ended: Promise<void> }, control: Control) {
     this.#cluster = cluster
     // The run ends at its next question to a cluster that stops, so it keeps no process alive.
     this.#control = (method, params) =>

@@ -10,8 +10,9 @@ import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import { Connection, credentialsOf, toolHeaders } from '../../proof/chaos-run/index.js'
 import type { ActionRecord } from '../../runtime/trace/index.js'
 import { secondsText } from '../api.js'
-import type { Cluster } from '../cluster.js'
-import type { LoggedAction } from './page.js'
+import type { ClusterInfo } from '../cluster-info.js'
+import type { FaultDriver } from '../faults/driver.js'
+import type { ActionLog, LoggedAction } from './page.js'
 
 export interface FirstWrite {
   readonly action: ActionRecord
@@ -21,6 +22,11 @@ export interface FirstWrite {
   atUs?: number
   /** Why the latest attempt has not succeeded. */
   failure?: string
+}
+
+export interface ProbedCluster extends ClusterInfo {
+  readonly actions: ActionLog
+  faults(): Promise<FaultDriver>
 }
 
 interface Params {
@@ -43,7 +49,7 @@ const alreadyExists = 409
 const probes = new WeakMap<LoggedAction, Probe>()
 
 /** Returns what is known so far. Null: the fault is not among the latest. */
-export async function firstWriteAfter(cluster: Cluster, { id = '', ifConcerned = false }: Params): Promise<FirstWrite | null> {
+export async function firstWriteAfter(cluster: ProbedCluster, { id = '', ifConcerned = false }: Params): Promise<FirstWrite | null> {
   const { host, injector } = await cluster.faults()
   const logged = cluster.actions.latest(id)
   if (logged === undefined) return null
@@ -60,14 +66,14 @@ export async function firstWriteAfter(cluster: Cluster, { id = '', ifConcerned =
 
 class Probe {
   readonly result: FirstWrite
-  readonly #cluster: Cluster
+  readonly #cluster: ClusterInfo
   readonly #rules: () => readonly ApiRule[]
   readonly #event: object
   readonly #connections = new Set<Connection>()
   #untilMs = 0
   #isRunning = false
 
-  constructor(cluster: Cluster, id: string, rules: () => readonly ApiRule[], result: FirstWrite) {
+  constructor(cluster: ClusterInfo, id: string, rules: () => readonly ApiRule[], result: FirstWrite) {
     this.result = result
     this.#cluster = cluster
     this.#rules = rules

@@ -3,9 +3,8 @@
 // Guarantee: what is read is whole, or refused. Writes and reads are bounded apart, so a client that polls pushes out no write.
 
 import type { HistoryEntry, HistoryProtocol, OpenRequest, RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver/index.js'
-import type { ClusterPlan } from '../../plan/index.js'
 import type { Actor, Ref } from '../../runtime/actor/index.js'
-import type { ClusterRuntime } from '../host.js'
+import type { ClusterActors } from '../cluster-info.js'
 
 export interface HistoryOptions {
   readonly user?: string
@@ -29,7 +28,7 @@ const reads = ['get', 'list', 'watch']
 const connections = ['exec', 'attach', 'portforward']
 
 export class History {
-  readonly #cluster: { readonly runtime: ClusterRuntime; readonly plan: ClusterPlan }
+  readonly #cluster: Omit<ClusterActors, 'isStopping'>
   readonly #listeners: ((request: RecordedRequest) => void)[] = []
   #writes = new Latest()
   #reads = new Latest()
@@ -43,7 +42,7 @@ export class History {
     on: { add: (_ctx, _state, requests) => this.add(requests) }
   }
 
-  constructor(cluster: { readonly runtime: ClusterRuntime; readonly plan: ClusterPlan }) {
+  constructor(cluster: Omit<ClusterActors, 'isStopping'>) {
     this.#cluster = cluster
   }
 

@@ -6,7 +6,7 @@ import type { ProgramImage } from '../../containers/program/index.js'
 import { formatImage, parseImage } from '../../containers/registry/index.js'
 import { executable } from '../../io/process/node/index.js'
 import { type AddedImages, readAddedImages, writeAddedImages } from '../added-images.js'
-import type { Cluster } from '../cluster.js'
+import type { ChangeableCluster } from './machines.js'
 import { reviseMachines } from './machines.js'
 
 export interface ProgramOptions {
@@ -31,11 +31,14 @@ export interface ListedProgram extends Omit<ProgramImage, 'env'> {
 
 const programsMax = 256
 
-export const listPrograms = ({ dataDir }: Cluster): readonly ListedProgram[] =>
+export const listPrograms = ({ dataDir }: ChangeableCluster): readonly ListedProgram[] =>
   Object.entries(readAddedImages(dataDir)).map(([name, { env: _, ...program }]) => ({ name, ...program }))
 
 /** Throws an Error that says what is wrong, and has changed nothing then. */
-export async function addProgram(cluster: Cluster, asked: NamedProgram): Promise<{ readonly name: string; readonly replaced: boolean }> {
+export async function addProgram(
+  cluster: ChangeableCluster,
+  asked: NamedProgram
+): Promise<{ readonly name: string; readonly replaced: boolean }> {
   if (cluster.shape.runtime === 'simulated')
     throw new Error('a cluster with --runtime simulated runs no programs: start it without that flag')
   const name = fullName(asked.name)
@@ -48,7 +51,7 @@ export async function addProgram(cluster: Cluster, asked: NamedProgram): Promise
 }
 
 /** Answers its full name. Null: no program has that name. */
-export async function removeProgram(cluster: Cluster, asked: { readonly name: string }): Promise<string | null> {
+export async function removeProgram(cluster: ChangeableCluster, asked: { readonly name: string }): Promise<string | null> {
   const reference = parseImage(String(asked.name))
   const name = reference === undefined ? '' : formatImage(reference)
   const { [name]: program, ...others } = readAddedImages(cluster.dataDir)
@@ -57,7 +60,7 @@ export async function removeProgram(cluster: Cluster, asked: { readonly name: st
   return name
 }
 
-async function keep(cluster: Cluster, images: AddedImages): Promise<void> {
+async function keep(cluster: ChangeableCluster, images: AddedImages): Promise<void> {
   writeAddedImages(cluster.dataDir, images)
   await reviseMachines(cluster)
 }

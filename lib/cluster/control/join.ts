@@ -9,7 +9,7 @@ import { customAlphabet } from 'nanoid'
 import { clusterDnsIndex, standInLabel, standInSettingsMap, standInTainted } from '../../kubernetes/names/index.js'
 import { formatIp, type IpRange, ipAt, parseIpRange } from '../../runtime/std/index.js'
 import { answered, askApi, secondsText } from '../api.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterInfo } from '../cluster-info.js'
 import {
   collectionOf,
   imageRepositoryDefault,
@@ -69,7 +69,7 @@ const taintTimeoutMs = 60_000
 const lookEveryMs = 100
 const randomText = customAlphabet('0123456789abcdefghijklmnopqrstuvwxyz')
 
-export async function joinCommand(cluster: Cluster, { ttlMs, imageRepository }: JoinParams): Promise<JoinCommand> {
+export async function joinCommand(cluster: ClusterInfo, { ttlMs, imageRepository }: JoinParams): Promise<JoinCommand> {
   if (cluster.advertisedUrl === undefined)
     throw new Error(
       'no other machine reaches this cluster: start one with `kabuki up --advertise-address ADDRESS`, an address of this machine that the node reaches, and a new --data-dir'
@@ -98,7 +98,7 @@ export async function joinCommand(cluster: Cluster, { ttlMs, imageRepository }: 
 }
 
 /** Names this kabuki in `cluster-info`, unless an administrator has put a load balancer there. A node goes on to use what it says. */
-async function publish(cluster: Cluster, own: string): Promise<{ readonly server: string; readonly hash: string }> {
+async function publish(cluster: ClusterInfo, own: string): Promise<{ readonly server: string; readonly hash: string }> {
   const found = (await read<ConfigMap>(cluster, infoPath))?.data?.kubeconfig ?? ''
   const [, server = ''] = /\bserver"?: *"?([^\s",]+)/.exec(found) ?? []
   const [, authority] = /certificate-authority-data"?: *"?([^\s",]+)/.exec(found) ?? []
@@ -113,7 +113,7 @@ async function publish(cluster: Cluster, own: string): Promise<{ readonly server
   return { server: isOwn ? own : server, hash: createHash('sha256').update(key).digest('hex') }
 }
 
-async function prepare(cluster: Cluster, server: string, asked: string | undefined) {
+async function prepare(cluster: ClusterInfo, server: string, asked: string | undefined) {
   const before = await read<ConfigMap>(cluster, `${mapsPath}/kubeadm-config`)
   const kept = /^imageRepository: *(\S+)/m.exec(before?.data?.ClusterConfiguration ?? '')?.[1]
   const facts: JoinFacts = {
@@ -138,7 +138,7 @@ async function prepare(cluster: Cluster, server: string, asked: string | undefin
   return { image, warnings }
 }
 
-async function servicesOf(cluster: Cluster): Promise<Pick<JoinFacts, 'serviceRange' | 'clusterDns'>> {
+async function servicesOf(cluster: ClusterInfo): Promise<Pick<JoinFacts, 'serviceRange' | 'clusterDns'>> {
   const found = await read<{ spec: { cidrs: string[] } }>(cluster, '/apis/networking.k8s.io/v1/servicecidrs/kubernetes')
   const serviceRange = found?.spec?.cidrs[0]
   if (serviceRange === undefined) throw new Error(`${failed}: the ServiceCIDR kubernetes is missing. A restart of the cluster makes it`)
@@ -146,7 +146,7 @@ async function servicesOf(cluster: Cluster): Promise<Pick<JoinFacts, 'serviceRan
 }
 
 /** The API servers do it. Answers how many have the taint. */
-async function taintStandIns(cluster: Cluster): Promise<number> {
+async function taintStandIns(cluster: ClusterInfo): Promise<number> {
   await create(cluster, standInSettingsMap)
   const isOff = (await read<ConfigMap>(cluster, `${mapsPath}/${standInSettingsMap.metadata.name}`))?.data?.taint === 'false'
   let nodes: Nodes['items'] = []
@@ -159,18 +159,18 @@ async function taintStandIns(cluster: Cluster): Promise<number> {
 }
 
 /** Undefined: there is none. */
-async function read<T>(cluster: Cluster, path: string): Promise<Partial<T> | undefined> {
+async function read<T>(cluster: ClusterInfo, path: string): Promise<Partial<T> | undefined> {
   const answer = await askApi<T>(cluster, 'GET', path)
   return answer.status === 404 ? undefined : answered(answer, failed)
 }
 
-async function create(cluster: Cluster, object: KubeadmObject): Promise<void> {
+async function create(cluster: ClusterInfo, object: KubeadmObject): Promise<void> {
   const answer = await askApi(cluster, 'POST', collectionOf(object), object)
   if (answer.status !== 409) answered(answer, failed)
 }
 
 /** False: somebody else has changed it, and it stays so. */
-async function apply(cluster: Cluster, object: KubeadmObject, manager = 'kabuki'): Promise<boolean> {
+async function apply(cluster: ClusterInfo, object: KubeadmObject, manager = 'kabuki'): Promise<boolean> {
   const answer = await askApi(cluster, 'APPLY', `${collectionOf(object)}/${object.metadata.name}?fieldManager=${manager}`, object)
   if (answer.status !== 409) answered(answer, failed)
   return answer.status !== 409

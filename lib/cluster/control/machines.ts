@@ -3,11 +3,17 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type { SupervisorProtocol } from '../../../actors/roster.js'
-import { clusterSupervisor, type MachinePlan, type NodeChanges, supervisorSpec } from '../../plan/index.js'
+import { type ClusterPlan, clusterSupervisor, type MachinePlan, type NodeChanges, supervisorSpec } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
-import type { Cluster } from '../cluster.js'
 import { wipeDisk } from '../data-dir.js'
+import type { ClusterWithFaults } from '../faults/driver.js'
 import { imposePods } from '../faults/pod-faults.js'
+
+export interface ChangeableCluster extends ClusterWithFaults {
+  plan: ClusterPlan
+  readonly nodeChanges: NodeChanges
+  replan(nodes: NodeChanges): ClusterPlan
+}
 
 const tellMs = 10_000
 const lookMs = 20
@@ -16,7 +22,7 @@ const readyMsMax = 30_000
 const ofCluster = clusterSupervisor as Ref<SupervisorProtocol>
 
 /** Resolves when the nodes that go have ended, and those that come are ready. A node whose arguments change does both. */
-export async function changeMachines(cluster: Cluster, nodes: NodeChanges): Promise<void> {
+export async function changeMachines(cluster: ChangeableCluster, nodes: NodeChanges): Promise<void> {
   const before = new Map(cluster.plan.machines.map(machine => [machine.name, machine]))
   const plan = cluster.replan(nodes)
   const after = new Map(plan.machines.map(machine => [machine.name, machine]))
@@ -31,7 +37,7 @@ export async function changeMachines(cluster: Cluster, nodes: NodeChanges): Prom
 }
 
 /** Tells the components of all machines their arguments of now, and restarts no node. Supervisors keep them for those that do not run. */
-export async function reviseMachines(cluster: Cluster): Promise<void> {
+export async function reviseMachines(cluster: ChangeableCluster): Promise<void> {
   const before = new Map(cluster.plan.machines.flatMap(({ children }) => children.map(({ address, args }) => [address, args])))
   cluster.plan = cluster.replan(cluster.nodeChanges)
   for (const { name, children } of cluster.plan.machines) {
@@ -42,7 +48,7 @@ export async function reviseMachines(cluster: Cluster): Promise<void> {
 }
 
 /** The components that know of nodes learn of them. One that starts on demand, the page, shows what it finds. */
-async function revise({ runtime }: Cluster, before: MachinePlan, after: MachinePlan): Promise<void> {
+async function revise({ runtime }: ChangeableCluster, before: MachinePlan, after: MachinePlan): Promise<void> {
   const supervisor = `root/${after.name}` as Ref<SupervisorProtocol>
   for (const { address } of before.children)
     if (!after.children.some(child => child.address === address)) await runtime.call(supervisor, tellMs, 'drop', { address })
@@ -53,7 +59,7 @@ async function revise({ runtime }: Cluster, before: MachinePlan, after: MachineP
   }
 }
 
-async function begin(cluster: Cluster, machine: MachinePlan): Promise<void> {
+async function begin(cluster: ChangeableCluster, machine: MachinePlan): Promise<void> {
   const { runtime } = cluster
   await runtime.call(ofCluster, tellMs, 'add', supervisorSpec(machine))
   const untilMs = performance.now() + readyMsMax
@@ -67,7 +73,7 @@ async function begin(cluster: Cluster, machine: MachinePlan): Promise<void> {
 }
 
 /** Its actors are killed: one that is paused or has no power would never stop by itself. */
-export async function endMachine(cluster: Cluster, machine: string, reason: string): Promise<void> {
+export async function endMachine(cluster: ChangeableCluster, machine: string, reason: string): Promise<void> {
   const { runtime } = cluster
   await runtime.call(ofCluster, tellMs, 'drop', { address: `root/${machine}` })
   for (const untilMs = performance.now() + endMsMax; performance.now() < untilMs; await sleep(lookMs)) {
@@ -82,7 +88,7 @@ export async function endMachine(cluster: Cluster, machine: string, reason: stri
 }
 
 /** Its supervisor is gone, so this starts nothing. A later node of that name begins whole. */
-async function endFaults({ faultsIfAny: driver }: Cluster, machine: string): Promise<void> {
+async function endFaults({ faultsIfAny: driver }: ChangeableCluster, machine: string): Promise<void> {
   if (driver?.injector.inForce.some(({ targets }) => targets.some(target => machineOf(target) === machine)) !== true) return
   await Promise.allSettled(['resume', 'heal'].map(action => driver.inject({ action, targets: [machine] })))
 }

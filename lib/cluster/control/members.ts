@@ -3,7 +3,7 @@
 import { memberOf } from '../../kubernetes/names/index.js'
 import { workerIndex } from '../../plan/index.js'
 import { answered, askApi } from '../api.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterInfo } from '../cluster-info.js'
 import type { Membership } from '../members/membership.js'
 import { deletePods, type Listed } from './nodes.js'
 
@@ -16,12 +16,12 @@ export interface MemberRemoved {
 /** Of nodes that are deleted at once. */
 const atOnceMax = 16
 
-export function membershipOf({ membership }: Cluster): Membership {
+export function membershipOf({ membership }: ClusterInfo): Membership {
   if (membership !== undefined) return membership
   throw new Error('only a cluster that is kept in a real etcd has members: start one with `kabuki up --etcd-servers`')
 }
 
-export async function removeMember(cluster: Cluster, { number }: { readonly number: number }): Promise<MemberRemoved> {
+export async function removeMember(cluster: ClusterInfo, { number }: { readonly number: number }): Promise<MemberRemoved> {
   const again = `member ${number} cannot start any more, but some of its nodes are left for another \`kabuki member remove ${number}\``
   let nodes = 0
   await membershipOf(cluster).remove(number, async () => {

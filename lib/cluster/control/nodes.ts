@@ -15,7 +15,8 @@ import {
   zoneLabel
 } from '../../plan/index.js'
 import { answered, askApi, secondsText } from '../api.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterActors } from '../cluster-info.js'
+import type { ChangeableCluster } from './machines.js'
 import { changeMachines } from './machines.js'
 
 export { changeMachines }
@@ -50,7 +51,7 @@ const podsMax = 250
 const optionNames = ['name', 'labels', 'taints', 'zone', 'capacity']
 const nodesPath = '/api/v1/nodes'
 
-export async function addNode(cluster: Cluster, options: NodeOptions): Promise<NodeChanged> {
+export async function addNode(cluster: ChangeableCluster, options: NodeOptions): Promise<NodeChanged> {
   const unknown = Object.keys(options).find(name => !optionNames.includes(name))
   if (unknown !== undefined) throw new Error(`a node has no option ${unknown}: there are ${optionNames.join(', ')}`)
   const { nodeChanges } = cluster
@@ -69,7 +70,7 @@ export async function addNode(cluster: Cluster, options: NodeOptions): Promise<N
   return { name, done: `added ${name}${zone === undefined ? '' : ` in zone ${zone}`}; it is ready` }
 }
 
-export async function removeNode(cluster: Cluster, { name }: { readonly name: string }): Promise<NodeChanged> {
+export async function removeNode(cluster: ChangeableCluster, { name }: { readonly name: string }): Promise<NodeChanged> {
   const { shape, nodeChanges } = cluster
   if (!runningNodes(cluster).includes(name)) throw noSuchNode(name)
   const path = `${nodesPath}/${name}`
@@ -80,14 +81,14 @@ export async function removeNode(cluster: Cluster, { name }: { readonly name: st
   return { name, done: `removed ${name}${count === 0 ? '' : `, and deleted its ${count === 1 ? 'pod' : `${count} pods`}`}` }
 }
 
-const runningNodes = ({ shape, nodeChanges, member }: Cluster): string[] =>
+const runningNodes = ({ shape, nodeChanges, member }: ChangeableCluster): string[] =>
   nodeIndexes(shape, nodeChanges).map(index => worker(index, member))
 
 export const noSuchNode = (name: string): Error =>
   new Error(`this cluster runs no node ${JSON.stringify(name)}: \`kabuki status\` lists its machines`)
 
 /** A Node that is left from an earlier start keeps its name: a kubelet would take it over as it is. */
-async function nameFor(cluster: Cluster, asked: string | undefined): Promise<string> {
+async function nameFor(cluster: ChangeableCluster, asked: string | undefined): Promise<string> {
   const { shape, member } = cluster
   const max = nodesMax[shape.runtime]
   if (asked !== undefined && !(workerIndex(String(asked)) < max && memberOf(asked) === member))
@@ -102,7 +103,11 @@ async function nameFor(cluster: Cluster, asked: string | undefined): Promise<str
 }
 
 /** The API judges labels, taints and amounts in a dry run, and writes the amounts as it will store them. */
-async function checked(cluster: Cluster, name: string, { labels = {}, taints = [], zone, capacity = {} }: NodeOptions): Promise<AddedNode> {
+async function checked(
+  cluster: ChangeableCluster,
+  name: string,
+  { labels = {}, taints = [], zone, capacity = {} }: NodeOptions
+): Promise<AddedNode> {
   const { zones, runtime } = cluster.shape
   const labelled = labels[zoneLabel]
   if (zone !== undefined && labelled !== undefined && zone !== labelled)
@@ -126,7 +131,7 @@ async function checked(cluster: Cluster, name: string, { labels = {}, taints = [
 }
 
 /** The pod garbage collector would do the same a minute later, and does it for a pod that fails here. Answers how many were deleted. */
-export async function deletePods(cluster: Cluster, node: string): Promise<number> {
+export async function deletePods(cluster: ClusterActors, node: string): Promise<number> {
   const listed = await askApi<Listed>(cluster, 'GET', `/api/v1/pods?fieldSelector=spec.nodeName%3D${node}`)
   const lastTransitionTime = secondsText(cluster.runtime.clock.nowMs())
   const why = { reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' }

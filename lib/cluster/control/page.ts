@@ -8,7 +8,7 @@ import type { FaultRecord } from '../../faults/index.js'
 import { dashboard as dashboardAddress, rootSupervisor } from '../../plan/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import type { ActionRecord } from '../../runtime/trace/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterInfo } from '../cluster-info.js'
 import type { Pki } from '../pki/pki.js'
 
 const dashboard: Ref<DashboardProtocol> = dashboardAddress
@@ -28,7 +28,7 @@ export interface Opened {
 }
 
 /** Once it is served. */
-export async function openPage({ runtime, pageUrl }: Cluster): Promise<Opened> {
+export async function openPage({ runtime, pageUrl }: ClusterInfo): Promise<Opened> {
   if (pageUrl === undefined) throw new Error('this cluster has no page: `kabuki up` serves one')
   for (const untilMs = performance.now() + startTimeoutMs; performance.now() < untilMs; await sleep(startRetryMs)) {
     await runtime.call(rootSupervisor as Ref<SupervisorProtocol>, tellTimeoutMs, 'need', { address: dashboard })
@@ -56,7 +56,7 @@ export class ActionLog {
   /** Is called after each. */
   onAdded: ((logged: LoggedAction) => void) | undefined
 
-  add({ runtime }: Cluster, record: FaultRecord, isHarm: boolean): void {
+  add({ runtime }: ClusterInfo, record: FaultRecord, isHarm: boolean): void {
     const { fault, sentence: text, targets, sinceMs } = record
     // The wall clock counts whole milliseconds, and a cause must not come after its effect.
     const atUs = Math.max(0, Math.round((runtime.archive?.nowUs() ?? 0) - (Date.now() - sinceMs + 1) * 1000))

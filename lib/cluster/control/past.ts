@@ -4,7 +4,8 @@ import type { ServerProtocol } from '../../kubernetes/apiserver/index.js'
 import { control } from '../../plan/index.js'
 import { ask, type Flow, open, type Ref } from '../../runtime/actor/index.js'
 import type { StoreEvent, StoreRef } from '../../store/storage/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterInfo } from '../cluster-info.js'
+import type { Remembered } from './reset.js'
 import { storesOf } from './store-members.js'
 
 export interface PastParams {
@@ -45,8 +46,7 @@ const root = '/registry/'
 const everyKey = { key: '\0', end: '\0' }
 const decoder = new TextDecoder()
 
-export async function pastOf(cluster: Cluster, { after }: PastParams): Promise<PastReply> {
-  const { remembered } = cluster
+export async function pastOf(cluster: ClusterInfo, remembered: Remembered | undefined, { after }: PastParams): Promise<PastReply> {
   if (remembered === undefined) throw new Error('nobody said since when')
   if (after === undefined) {
     const changes = [...remembered.values].map(([key, value]) => ({ key, revision: remembered.revision, value }))
@@ -103,7 +103,7 @@ const encryptedHead = 'k8s:enc:'
 const isEncrypted = ({ value }: Change): boolean => decoder.decode(value?.subarray(0, encryptedHead.length)) === encryptedHead
 
 /** As text. What is encrypted in the store an apiserver decrypts. */
-async function revealed({ runtime, member }: Cluster, { changes, ...reply }: Changes): Promise<PastReply> {
+async function revealed({ runtime, member }: ClusterInfo, { changes, ...reply }: Changes): Promise<PastReply> {
   const encrypted = changes.filter(isEncrypted)
   const values = new Map(changes.map(change => [change, change.value]))
   if (encrypted.length > 0) {

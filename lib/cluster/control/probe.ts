@@ -3,13 +3,16 @@
 import type { KubeProxyProtocol } from '../../../actors/roster.js'
 import { callersOf, type Probe, type ProbeAnswer, probeTimeoutMs } from '../../proof/probe/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterWithFaults } from '../faults/driver.js'
 
 /** A kube-proxy that does not answer a question so soon is passed over: it is paused, or has no power. */
 const aliveMs = 300
 const callersMax = 8
 
-export async function probeService({ runtime, plan, faultsIfAny }: Cluster, { namespace, name, port, path }: Probe): Promise<ProbeAnswer> {
+export async function probeService(
+  { runtime, plan, faultsIfAny }: ClusterWithFaults,
+  { namespace, name, port, path }: Probe
+): Promise<ProbeAnswer> {
   const nodes = plan.machines.filter(({ children }) => children.some(({ actor }) => actor === 'kube-proxy')).map(machine => machine.name)
   if (nodes.length === 0) throw new Error('this cluster has no node that runs containers, so nothing can call or serve a Service')
   const proxyOf = (node: string) => `${node}/kube-proxy` as Ref<KubeProxyProtocol>

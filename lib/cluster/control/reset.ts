@@ -9,8 +9,16 @@ import type { Ref } from '../../runtime/actor/index.js'
 import { survey } from '../../runtime/threads/index.js'
 import type { StoreMemberProtocol } from '../../store/member/index.js'
 import type { StoreKeyValue, StoreOp, StoreRangeAnswer, StoreRef, StoreTxnAnswer } from '../../store/storage/index.js'
-import type { Cluster } from '../cluster.js'
+import type { History } from './history.js'
+import type { ChangeableCluster } from './machines.js'
 import { storesOf } from './store-members.js'
+
+export interface ResettableCluster extends ChangeableCluster {
+  readonly history: History
+  inTurn<V>(change: () => Promise<V>): Promise<V>
+  keepFacts(): void
+  ready(): Promise<void>
+}
 
 export interface Remembered {
   readonly revision: number
@@ -54,7 +62,7 @@ const momentMs = 4
 const clockSlackMs = 50
 
 /** What an apiserver makes itself a moment after it serves, such as the default roles, belongs to the state to go back to. */
-async function completed({ plan, runtime }: Cluster): Promise<void> {
+async function completed({ plan, runtime }: ResettableCluster): Promise<void> {
   const servers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver').map(one => one.address))
   const isComplete = (): boolean => servers.some(address => runtime.facts.of(address)?.complete === true)
   await new Promise<void>((resolve, reject) => {
@@ -69,7 +77,7 @@ async function completed({ plan, runtime }: Cluster): Promise<void> {
   })
 }
 
-export async function remember(cluster: Cluster): Promise<Remembered> {
+export async function remember(cluster: ResettableCluster): Promise<Remembered> {
   await completed(cluster)
   const { kvs, revision } = await inStore<StoreRangeAnswer>(cluster, 'range', { key: root, end: rootEnd })
   const values = new Map(kvs.map(({ key, value }) => [key, value]))
@@ -84,10 +92,14 @@ export async function remember(cluster: Cluster): Promise<Remembered> {
   }
 }
 
-const aheadMsOf = ({ runtime }: Cluster): number => runtime.clock.nowMs() - performance.now()
+const aheadMsOf = ({ runtime }: ResettableCluster): number => runtime.clock.nowMs() - performance.now()
 
 /** Resolves to the revision after which the next test begins. */
-export async function reset(cluster: Cluster, then: Remembered, { clock = false, faults = false }: ResetOptions): Promise<number> {
+export async function reset(
+  cluster: ResettableCluster,
+  then: Remembered,
+  { clock = false, faults = false }: ResetOptions
+): Promise<number> {
   if (faults) await healAll(cluster)
   if (cluster.nodeChanges !== then.nodes) await cluster.inTurn(async () => (await import('./nodes.js')).changeMachines(cluster, then.nodes))
   const skippedMs = aheadMsOf(cluster) - then.aheadMs
@@ -105,7 +117,7 @@ export async function reset(cluster: Cluster, then: Remembered, { clock = false,
   return then.since
 }
 
-async function healAll(cluster: Cluster): Promise<void> {
+async function healAll(cluster: ResettableCluster): Promise<void> {
   const driver = cluster.faultsIfAny
   if (driver === undefined) return
   await driver.inject({ action: 'heal', targets: [], all: true })
@@ -113,7 +125,7 @@ async function healAll(cluster: Cluster): Promise<void> {
 }
 
 /** Nobody reads what came before the test that ends now. Without this a thousand tests would fill the store's history and its log. */
-async function compact(cluster: Cluster, then: Remembered): Promise<void> {
+async function compact(cluster: ResettableCluster, then: Remembered): Promise<void> {
   if (then.since - then.compacted < compactEveryRevisions) return
   then.compacted = then.since
   // It refuses if it has compacted further by itself.
@@ -122,7 +134,7 @@ async function compact(cluster: Cluster, then: Remembered): Promise<void> {
 }
 
 /** False: all was as it should be. */
-async function takeBack(cluster: Cluster, then: Remembered): Promise<boolean> {
+async function takeBack(cluster: ResettableCluster, then: Remembered): Promise<boolean> {
   const { kvs, revision } = await inStore<StoreRangeAnswer>(cluster, 'range', { key: root, end: rootEnd, keysOnly: true })
   const ops = changesBack(then, kvs)
   then.since = revision
@@ -135,7 +147,7 @@ async function takeBack(cluster: Cluster, then: Remembered): Promise<boolean> {
 }
 
 /** Resolves when all components have heard of the changes, and what they did about them is stored. */
-async function stillness({ runtime }: Cluster): Promise<void> {
+async function stillness({ runtime }: ResettableCluster): Promise<void> {
   for (const untilMs = performance.now() + stillTimeoutMs; performance.now() < untilMs; await sleep(momentMs)) {
     const { isMoving, waits } = await survey(runtime.where)
     if (!isMoving && waits.every(({ delayMs }) => delayMs > momentMs)) return
@@ -157,7 +169,7 @@ function changesBack({ revision, values, restored }: Remembered, now: readonly P
 }
 
 /** Each of these may be asked twice. So it asks the members in turn while one is down, or they elect a leader. */
-async function inStore<T>(cluster: Cluster, type: 'range' | 'txn' | 'compact', body: object): Promise<T> {
+async function inStore<T>(cluster: ResettableCluster, type: 'range' | 'txn' | 'compact', body: object): Promise<T> {
   const stores = storesOf(cluster)
   if (stores.length === 0) throw new Error('this cluster has no store of its own: it cannot be taken back')
   for (let tries = 0, untilMs = performance.now() + askMs; ; await sleep(retryMs)) {

@@ -3,7 +3,7 @@
 import type { KubeProxyProtocol } from '../../../actors/roster.js'
 import type { Explanation } from '../../kubernetes/proxy/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterActors } from '../cluster-info.js'
 
 const askMs = 2_000
 
@@ -12,7 +12,7 @@ export interface Route {
   readonly silent: readonly string[] // Nodes whose kube-proxy did not answer.
 }
 
-export async function explainRoute({ runtime, plan }: Cluster, { target }: { readonly target: string }): Promise<Route> {
+export async function explainRoute({ runtime, plan }: ClusterActors, { target }: { readonly target: string }): Promise<Route> {
   const addresses = plan.machines.flatMap(({ children }) =>
     children.filter(({ actor }) => actor === 'kube-proxy').map(({ address }) => address)
   )

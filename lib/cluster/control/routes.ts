@@ -12,7 +12,7 @@ import {
   routedRanges
 } from '../../kubernetes/network/index.js'
 import { askApi } from '../api.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterInfo } from '../cluster-info.js'
 import { shellWord } from '../command-line.js'
 
 export interface Routes {
@@ -26,7 +26,7 @@ const machinesShownMax = 32
 const newNode = { name: '', address: '', isKabuki: false }
 
 /** `machine`: a name or an address. Throws an Error that says what to do. */
-export async function routesOf(cluster: Cluster, { machine }: { readonly machine?: string | undefined } = {}): Promise<Routes> {
+export async function routesOf(cluster: ClusterInfo, { machine }: { readonly machine?: string | undefined } = {}): Promise<Routes> {
   const { network, all } = await machinesOf(cluster)
   const asked = all.filter(({ name, address }) => machine === undefined || machine === name || machine === address)
   if (asked.length === 0) throw new Error(`no machine ${machine} has joined: \`kabuki node routes\` lists those that have`)
@@ -48,12 +48,14 @@ export async function routesOf(cluster: Cluster, { machine }: { readonly machine
 }
 
 /** What can be set before a node has joined: on this machine, and on that node. */
-export async function joiningRoutes(cluster: Cluster): Promise<{ readonly here: readonly string[]; readonly there: readonly string[] }> {
+export async function joiningRoutes(
+  cluster: ClusterInfo
+): Promise<{ readonly here: readonly string[]; readonly there: readonly string[] }> {
   const { lines: here } = await routesOf(cluster, { machine: cluster.shape.advertiseAddress })
   return { here, there: routeCommands(newNode, (await machinesOf(cluster)).all) }
 }
 
-async function machinesOf(cluster: Cluster) {
+async function machinesOf(cluster: ClusterInfo) {
   const network = networkOf(cluster, await cluster.membership?.list())
   if (network === undefined) throw new Error('this cluster is on one machine and needs no routes: start it with --advertise-address')
   const { status, body } = await askApi<{ items: RoutedNode[] }>(cluster, 'GET', '/api/v1/nodes')
@@ -62,7 +64,7 @@ async function machinesOf(cluster: Cluster) {
 }
 
 /** None if there is a DNS already. Without a version kubeadm would look one up. */
-async function dnsAdvice(cluster: Cluster): Promise<string[]> {
+async function dnsAdvice(cluster: ClusterInfo): Promise<string[]> {
   if ((await askApi(cluster, 'GET', '/apis/apps/v1/namespaces/kube-system/deployments/coredns')).status === 200) return []
   const { gitVersion = '' } = (await askApi<{ gitVersion: string }>(cluster, 'GET', '/version')).body
   const services = cluster.shape.serviceCidr || routedRanges.services
@@ -71,7 +73,7 @@ async function dnsAdvice(cluster: Cluster): Promise<string[]> {
 }
 
 /** Undefined: it has no advertised address. */
-export function networkOf(cluster: Cluster, members: ClusterStatus['members']): NetworkStatus | undefined {
+export function networkOf(cluster: ClusterInfo, members: ClusterStatus['members']): NetworkStatus | undefined {
   const address = cluster.shape.advertiseAddress
   if (address === undefined) return undefined
   const { isRouted, unexposed } = cluster.runtime.facts.of('root/fabric') ?? {}

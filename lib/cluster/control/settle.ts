@@ -10,7 +10,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver/index.js'
 import type { Activity, BriefWait, Ref } from '../../runtime/actor/index.js'
 import { glance, survey } from '../../runtime/threads/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterInfo } from '../cluster-info.js'
+import type { History } from './history.js'
 import { ProcessGroups } from './process-groups.js'
 
 export interface SettleParams {
@@ -53,9 +54,15 @@ const administrator = 'kubernetes-admin'
 /** These are written all the time, or only tell of other work. */
 const background = ['leases', 'events']
 
-const settlers = new WeakMap<Cluster, Settler>()
+export interface SettlingCluster extends ClusterInfo {
+  readonly history: History
+  beforeClockMoves(): Promise<void>
+  keepFacts(): void
+}
 
-export function settle(cluster: Cluster, params: SettleParams): Promise<SettleReply> {
+const settlers = new WeakMap<SettlingCluster, Settler>()
+
+export function settle(cluster: SettlingCluster, params: SettleParams): Promise<SettleReply> {
   const settler = settlers.get(cluster) ?? new Settler(cluster)
   settlers.set(cluster, settler)
   return settler.settle(params)
@@ -63,7 +70,7 @@ export function settle(cluster: Cluster, params: SettleParams): Promise<SettleRe
 
 /** It outlives a call, so that many short calls come to the same as a long one. */
 class Settler {
-  readonly #cluster: Cluster
+  readonly #cluster: SettlingCluster
   readonly #groups = new ProcessGroups()
   #active = { atMs: 0, who: '' }
   #retriesSinceMs: number | undefined
@@ -71,7 +78,7 @@ class Settler {
   /** When a look last found nobody at work, or a call began. */
   #calmAtMs = 0
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: SettlingCluster) {
     this.#cluster = cluster
     cluster.history.listen(request => this.#heard(request))
   }

@@ -6,13 +6,18 @@ import { isOfOtherMember } from '../../kubernetes/names/index.js'
 import { clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { ThreadStatus } from '../../runtime/threads/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterWithFaults } from '../faults/driver.js'
 import { clusterPid } from '../namespaces/index.js'
 import { networkOf } from './routes.js'
 
 const askMs = 500
 
-export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
+export interface StatusSource extends ClusterWithFaults {
+  readonly startedMs: number
+  readonly etcdUrls: readonly string[]
+}
+
+export async function statusOf(cluster: StatusSource): Promise<ClusterStatus> {
   const { runtime } = cluster
   const [threads, members] = await Promise.all([runtime.status(), cluster.membership?.keys && cluster.membership.list()])
   const actors = await withRemoved(cluster, actorsOf(cluster, threads))
@@ -51,13 +56,13 @@ export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
 }
 
 /** Those of the plan, and those that came since. */
-function machinesOf({ machines }: Cluster['plan'], actors: readonly ActorLine[]): string[] {
+function machinesOf({ machines }: StatusSource['plan'], actors: readonly ActorLine[]): string[] {
   const names = [...machines.map(({ name }) => name), ...actors.map(({ address }) => machineOf(address))]
   return [...new Set(names)].filter(name => name !== 'root')
 }
 
 /** A machine may share threads with others. */
-function machineStatuses({ plan }: Cluster, threads: readonly ThreadStatus[], actors: readonly ActorLine[]): MachineStatus[] {
+function machineStatuses({ plan }: StatusSource, threads: readonly ThreadStatus[], actors: readonly ActorLine[]): MachineStatus[] {
   const own = new Map(machinesOf(plan, actors).map(name => [name, { threads: new Set<string>(), isUp: false }]))
   for (const { name, paused } of threads) {
     const machine = own.get(machineOf(name))
@@ -77,7 +82,7 @@ function machineStatuses({ plan }: Cluster, threads: readonly ThreadStatus[], ac
   }))
 }
 
-function actorsOf({ runtime, plan, faultsIfAny }: Cluster, threads: readonly ThreadStatus[]): ActorLine[] {
+function actorsOf({ runtime, plan, faultsIfAny }: StatusSource, threads: readonly ThreadStatus[]): ActorLine[] {
   const lines = new Map<string, ActorLine>()
   for (const thread of threads) {
     for (const actor of thread.actors) {
@@ -113,7 +118,7 @@ function actorsOf({ runtime, plan, faultsIfAny }: Cluster, threads: readonly Thr
 }
 
 /** Nobody misses a member that was removed from the store, or what ran beside it. */
-async function withRemoved({ runtime }: Cluster, actors: readonly ActorLine[]): Promise<readonly ActorLine[]> {
+async function withRemoved({ runtime }: StatusSource, actors: readonly ActorLine[]): Promise<readonly ActorLine[]> {
   const isMissed = ({ actor, state }: ActorLine): boolean => (actor === 'store' || actor === 'etcd') && state !== 'running'
   if (!actors.some(isMissed)) return actors
   const placed = await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, askMs, 'placed', { actor: 'store' })

@@ -2,7 +2,7 @@
 
 import type { Failure, Outcome, Ref } from '../../runtime/actor/index.js'
 import type { Replacement, StoreMemberProtocol, StoreMembers, StoreReplacement } from '../../store/member/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterActors } from '../cluster-info.js'
 
 export interface MembersParams {
   readonly action: 'list' | 'add' | 'promote' | 'remove' | 'move-leader'
@@ -32,18 +32,18 @@ const hints: Readonly<Record<string, string>> = {
   'too many learners': '; promote or remove the one there is'
 }
 
-export async function changeMembers(cluster: Cluster, params: MembersParams): Promise<StoreMembers> {
+export async function changeMembers(cluster: ClusterActors, params: MembersParams): Promise<StoreMembers> {
   const members = await askMembers(cluster, params)
   retireRemoved(cluster, members)
   return members
 }
 
 /** A member that is removed while it is down cannot say so itself, and the dashboard would go on missing it. */
-function retireRemoved({ runtime }: Cluster, { removed }: StoreMembers): void {
+function retireRemoved({ runtime }: ClusterActors, { removed }: StoreMembers): void {
   runtime.archive?.retired(address => removed.includes(address), 'it was removed from the store')
 }
 
-async function askMembers(cluster: Cluster, { action, address, isLearner = false }: MembersParams): Promise<StoreMembers> {
+async function askMembers(cluster: ClusterActors, { action, address, isLearner = false }: MembersParams): Promise<StoreMembers> {
   const { runtime } = cluster
   const stores = storesOf(cluster)
   if (stores.length === 0) throw new Error('this cluster has no store of its own')
@@ -66,7 +66,7 @@ async function askMembers(cluster: Cluster, { action, address, isLearner = false
 }
 
 /** Asked again and again: it says what it waits for. */
-export async function replaceMembers(cluster: Cluster, { add, remove }: ReplaceParams): Promise<Replaced> {
+export async function replaceMembers(cluster: ClusterActors, { add, remove }: ReplaceParams): Promise<Replaced> {
   const stores = storesOf(cluster)
   if (stores.length === 0) throw new Error('this cluster has no store of its own')
   const wish = { add: typeof add === 'object' ? add : await comingOf(cluster, add, remove), remove }
@@ -75,7 +75,7 @@ export async function replaceMembers(cluster: Cluster, { add, remove }: ReplaceP
   return { wish, outcome: outcome.ok ? outcome.value : outcome.error }
 }
 
-async function comingOf(cluster: Cluster, asked: number | undefined, remove: readonly string[]): Promise<string[]> {
+async function comingOf(cluster: ClusterActors, asked: number | undefined, remove: readonly string[]): Promise<string[]> {
   const listed = await changeMembers(cluster, { action: 'list' })
   const { members } = listed
   const learners = members.filter(({ isLearner }) => isLearner).map(({ address }) => address)
@@ -85,13 +85,13 @@ async function comingOf(cluster: Cluster, asked: number | undefined, remove: rea
   return coming
 }
 
-function leaderOf({ runtime }: Cluster, stores: readonly string[]): MemberRef {
+function leaderOf({ runtime }: ClusterActors, stores: readonly string[]): MemberRef {
   const leader = stores.find(store => runtime.facts.of(store)?.role === 'leader') ?? stores[0]
   return leader as string as MemberRef
 }
 
 /** A moment without a leader, as after the removal of one, is waited out; what is sent again has had no effect. */
-async function askLeader<V>(cluster: Cluster, ask: (to: MemberRef, leftMs: number) => Promise<Outcome<V>>): Promise<V> {
+async function askLeader<V>(cluster: ClusterActors, ask: (to: MemberRef, leftMs: number) => Promise<Outcome<V>>): Promise<V> {
   const deadlineMs = performance.now() + timeoutMs
   for (;;) {
     const outcome = await ask(leaderOf(cluster, storesOf(cluster)), Math.max(1, deadlineMs - performance.now()))
@@ -104,13 +104,13 @@ async function askLeader<V>(cluster: Cluster, ask: (to: MemberRef, leftMs: numbe
 }
 
 /** Those that run, whether of the plan or added since. */
-export const storesOf = ({ runtime }: Cluster): string[] => storeAddresses.filter(address => runtime.threadOf(address) !== undefined)
+export const storesOf = ({ runtime }: ClusterActors): string[] => storeAddresses.filter(address => runtime.threadOf(address) !== undefined)
 
 /** Made once: a cluster that starts looks at them at each step. */
 const storeAddresses = Array.from({ length: machinesMax }, (_, at) => `control-${at}/store`)
 
 /** An address is used once: that of a member that is gone is refused. */
-const usedIn = (cluster: Cluster, { members, removed }: StoreMembers): string[] => [
+const usedIn = (cluster: ClusterActors, { members, removed }: StoreMembers): string[] => [
   ...storesOf(cluster),
   ...members.map(({ address }) => address),
   ...removed

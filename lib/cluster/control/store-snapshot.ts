@@ -2,7 +2,7 @@
 
 import type { Ref } from '../../runtime/actor/index.js'
 import type { StoreMemberProtocol } from '../../store/member/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterInfo } from '../cluster-info.js'
 import { storesOf } from './store-members.js'
 
 export interface FreshSnapshot {
@@ -25,7 +25,7 @@ const freshTimeoutMs = 60_000 // The whole state is written first.
 const partTimeoutMs = 15_000
 
 /** Of the first member that can: it has everything that was answered before this was asked. */
-export async function freshSnapshot(cluster: Cluster): Promise<FreshSnapshot> {
+export async function freshSnapshot(cluster: ClusterInfo): Promise<FreshSnapshot> {
   const members = storesOf(cluster)
   if (members.length === 0) throw new Error('this cluster has no store of its own: save its etcd with etcdctl')
   let last = ''
@@ -37,7 +37,7 @@ export async function freshSnapshot(cluster: Cluster): Promise<FreshSnapshot> {
   throw new Error(`no member of the store can give a snapshot (${last})`)
 }
 
-export async function snapshotPart(cluster: Cluster, { member, index, offset }: SnapshotPartParams): Promise<SnapshotPartReply> {
+export async function snapshotPart(cluster: ClusterInfo, { member, index, offset }: SnapshotPartParams): Promise<SnapshotPartReply> {
   const answer = await cluster.runtime.call(member as Ref<StoreMemberProtocol>, partTimeoutMs, 'snapshotPart', { index, offset })
   if (!answer.ok) throw new Error(`${member}: ${answer.error.code}, ${answer.error.detail}`)
   const { bytes, ...part } = answer.value

@@ -3,16 +3,16 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { apiserversOf, type Hits, RuleCounter, ruleCounterAddress } from '../../faults/index.js'
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterActors } from '../cluster-info.js'
 
 const answerTimeoutMs = 30_000
 
 export class ApiRules {
-  readonly #cluster: Cluster
+  readonly #cluster: ClusterActors
   readonly #counter = new RuleCounter({ countsMissed: true })
   #latest: Promise<void> = Promise.resolve()
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: ClusterActors) {
     this.#cluster = cluster
   }
 

@@ -19,7 +19,8 @@ import {
   type Wanted
 } from '../../faults/index.js'
 import { runSteps } from '../../faults/threads/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterInfo } from '../cluster-info.js'
+import type { ActionLog } from '../control/page.js'
 import { ClusterHost } from './host.js'
 
 const lookMs = 20
@@ -33,9 +34,9 @@ export class FaultDriver {
   readonly host: ClusterHost
   readonly #latest = new Map<string, Promise<unknown>>() // By action.
   readonly #hasRealPods: boolean
-  readonly #membership: Cluster['membership']
+  readonly #membership: ClusterInfo['membership']
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: ClusterInfo & { readonly actions: ActionLog }) {
     this.#hasRealPods = cluster.runtime.kernel !== undefined
     this.#membership = cluster.membership
     this.host = new ClusterHost(cluster, machine => this.injector.turnOff(machine))
@@ -99,4 +100,9 @@ async function onceLed<T>(steps: () => Steps<T>): Promise<T> {
       if (!(error instanceof NobodyLeads) || performance.now() > untilMs) throw error
     }
   }
+}
+
+export interface ClusterWithFaults extends ClusterInfo {
+  /** Undefined until the first fault is requested. */
+  readonly faultsIfAny: FaultDriver | undefined
 }

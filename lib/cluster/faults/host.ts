@@ -13,7 +13,7 @@ import {
 import { type Cast, type Imposers, runSteps, ThreadsHost } from '../../faults/threads/index.js'
 import type { MachinePlan } from '../../plan/index.js'
 import { formatDuration, unreachable } from '../../runtime/std/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterActors } from '../cluster-info.js'
 import { wipeDisk } from '../data-dir.js'
 import { ApiRules } from './api-rules.js'
 import { corrupt, imposeDisks } from './disk-faults.js'
@@ -22,13 +22,13 @@ import { imposePods, killContainers } from './pod-faults.js'
 import { Survey } from './survey.js'
 
 export class ClusterHost extends ThreadsHost {
-  readonly #cluster: Cluster
+  readonly #cluster: ClusterActors
   readonly #survey: Survey
   readonly #rules: ApiRules
   readonly #kubelets: KubeletConditions
 
   /** `turnOff` is called when a node that is shutting down has ended its pods. */
-  constructor(cluster: Cluster, turnOff: (machine: string) => Steps<void>) {
+  constructor(cluster: ClusterActors, turnOff: (machine: string) => Steps<void>) {
     super(castOf(cluster))
     const { runtime } = cluster
     this.#cluster = cluster
@@ -122,8 +122,8 @@ export class ClusterHost extends ThreadsHost {
   }
 }
 
-function castOf(cluster: Cluster): Cast {
-  const planned = new WeakMap<Cluster['plan'], Cast['components']>()
+function castOf(cluster: ClusterActors): Cast {
+  const planned = new WeakMap<ClusterActors['plan'], Cast['components']>()
   return {
     runtime: cluster.runtime,
     get machines() {

@@ -5,12 +5,12 @@ import type { PlannedArgs } from '../../plan/index.js'
 import { type LinkCondition, machineOf } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import { networkFaultsOf } from '../../runtime/threads/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterActors } from '../cluster-info.js'
 import type { Node } from './foreign-nodes.js'
 
 /** `links`: by `from>to`. `foreign`: the nodes among their ends that run elsewhere. */
 export async function setLinks(
-  { runtime, plan }: Cluster,
+  { runtime, plan }: ClusterActors,
   links: Readonly<Record<string, LinkCondition>>,
   foreign: readonly Node[]
 ): Promise<void> {

@@ -2,9 +2,9 @@
 
 import { type Act, type Conditions, killPod } from '../../faults/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterActors } from '../cluster-info.js'
 
-export function imposePods({ runtime, plan }: Cluster, pods: Conditions['pods']): void {
+export function imposePods({ runtime, plan }: ClusterActors, pods: Conditions['pods']): void {
   const faults = pods.length === 0 ? undefined : pods
   for (const { name, children } of plan.machines) {
     const address = children.find(({ actor }) => actor === 'kubelet')?.address

@@ -8,7 +8,7 @@ import type { ApiRef } from '../../kubernetes/client/index.js'
 import { clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Part } from '../../runtime/threads/index.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterActors } from '../cluster-info.js'
 import { ForeignNodes, type Node } from './foreign-nodes.js'
 
 const managerActor = 'controller-manager'
@@ -21,13 +21,13 @@ const decoder = new TextDecoder()
 
 export class Survey {
   readonly foreign = new ForeignNodes()
-  readonly #cluster: Cluster
+  readonly #cluster: ClusterActors
   readonly #states: Pick<Parts, 'stateOf'>
   readonly #targets: Targets
   readonly #isGone: (machine: string) => boolean
   readonly #asked = new Set<string>() // The managers that have named their controllers.
 
-  constructor(cluster: Cluster, parts: Parts, isGone: (machine: string) => boolean) {
+  constructor(cluster: ClusterActors, parts: Parts, isGone: (machine: string) => boolean) {
     this.#cluster = cluster
     this.#states = parts
     this.#targets = parts.targets

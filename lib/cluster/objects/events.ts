@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ownGroup, ownVersion } from '../../kubernetes/names/index.js'
 import { askApi, secondsText } from '../api.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterActors } from '../cluster-info.js'
 
 /** Beyond so many the oldest is dropped. */
 const waitingMax = 256
@@ -12,12 +12,12 @@ const messageLengthMax = 1_000
 const baseLengthMax = 200 // Of its name.
 
 export class FaultEvents {
-  readonly #cluster: Cluster
+  readonly #cluster: ClusterActors
   readonly #waiting: object[] = []
   #isSending = false
   #count = 0
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: ClusterActors) {
     this.#cluster = cluster
   }
 

@@ -19,7 +19,7 @@ import {
 import type { OwnObject } from '../../kubernetes/apiserver/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 import { secondsText } from '../api.js'
-import type { Cluster } from '../cluster.js'
+import type { ClusterActors } from '../cluster-info.js'
 import type { FaultDriver } from '../faults/driver.js'
 import { FaultEvents } from './events.js'
 
@@ -41,12 +41,12 @@ const targetsMax = 100 // In a status.
 const answerMs = 250
 
 export class FaultObjects {
-  readonly #cluster: Cluster
+  readonly #cluster: ClusterActors
   readonly #driver: FaultDriver
   readonly #events: FaultEvents
   readonly #entries = new Map<string, Entry>()
 
-  constructor(cluster: Cluster, driver: FaultDriver) {
+  constructor(cluster: ClusterActors, driver: FaultDriver) {
     this.#cluster = cluster
     this.#driver = driver
     this.#events = new FaultEvents(cluster)

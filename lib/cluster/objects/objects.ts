@@ -3,7 +3,7 @@
 import { FaultError } from '../../faults/index.js'
 import type { OwnAnswer, OwnObject, OwnRefusal, OwnRequest } from '../../kubernetes/apiserver/index.js'
 import type { OwnPlural } from '../../kubernetes/names/index.js'
-import type { Cluster } from '../cluster.js'
+import type { StatusSource } from '../control/status.js'
 import { statusOf } from '../control/status.js'
 import type { FaultDriver } from '../faults/driver.js'
 import { actorObjects } from './actors.js'
@@ -23,7 +23,7 @@ export class Objects {
   readonly #hidden = new Map<string | undefined, number>()
   readonly #views: Readonly<Record<OwnPlural, View>>
 
-  constructor(cluster: Cluster, driver: FaultDriver) {
+  constructor(cluster: StatusSource, driver: FaultDriver) {
     const faults = new FaultObjects(cluster, driver)
     const start = `${cluster.id} ${Date.now()}`
     this.#faults = faults

@@ -1,0 +1,30 @@
+// The read-only views of a running cluster that its request handlers take. A handler that needs more declares it in its own file.
+
+import type { ClusterPlan, ClusterShape } from '../plan/index.js'
+import type { ClusterRuntime } from './host.js'
+import type { Membership } from './members/membership.js'
+
+/** Enough to find and call the cluster's actors. */
+export interface ClusterActors {
+  readonly runtime: ClusterRuntime
+  /** Changes when nodes are added or removed. */
+  readonly plan: ClusterPlan
+  readonly isStopping: boolean
+}
+
+export interface ClusterInfo extends ClusterActors {
+  readonly id: string
+  readonly shape: ClusterShape
+  readonly dataDir: string
+  readonly kubeconfig: string
+  readonly apiUrl: string
+  /** The API's URL for other machines, if it is advertised. */
+  readonly advertisedUrl: string | undefined
+  /** The dashboard's URL, if there is one. Anyone who knows it has full control of the cluster. */
+  readonly pageUrl: string | undefined
+  /** The endpoints and prefix of the external etcd. Empty if the cluster has its own store. */
+  readonly keptIn: string
+  /** This process's membership in a cluster on an external etcd, and its number there. */
+  readonly membership: Membership | undefined
+  readonly member: number
+}
