@@ -1,5 +1,5 @@
-// AddedControllers: users' controllers, in the data directory, so that they start with their cluster. Each has two files in `controllers/`:
-// `NAME.json` says what it watches, and `NAME.mjs` is its code as it was compiled.
+// Stores users' controllers in the data directory, so that they start with the cluster. Each has two files in `controllers/`: `NAME.json`
+// lists what it watches, and `NAME.mjs` is its compiled code.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

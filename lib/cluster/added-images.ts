@@ -1,4 +1,4 @@
-// AddedImages: the programs of the host that were made images, in a file of the data directory. So they last as the cluster's pods do.
+// Stores the host programs that were added as images in the data directory, so that they survive a restart as pods do.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

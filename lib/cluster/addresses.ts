@@ -1,11 +1,9 @@
-// Addresses: the loopback addresses a cluster claims: two free /16 of 127.0.0.0/8, P for nodes and pods, S for services.
+// Claims two free /16 ranges of 127.0.0.0/8 for a cluster: P for nodes and pods, and S for Services.
 //
-// A claim is a listening socket on 127.X.255.254, held as long as the process lives: the system itself sees to it that
-// two clusters never have the same /16, and that a dead one's are free. What was claimed is kept in the data directory
-// and claimed again at the next start; if another cluster has it by then, another is taken and `changed` says so.
+// A claim is a listening socket on 127.X.255.254, so the kernel keeps two clusters apart and frees the ranges of a dead one. The next start
+// claims the same ranges again. If another cluster has taken them, it claims others and sets `changed`.
 //
-// Where the system has only 127.0.0.1 (macOS), nothing can be claimed: `loopback` is 'one', and the addresses of pods and services
-// are names inside the cluster for ports of 127.0.0.1 (address-table.ts).
+// On a system with only 127.0.0.1 (macOS), `loopback` is 'one', and pod and Service addresses are aliases for ports (address-table.ts).
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

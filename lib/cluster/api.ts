@@ -1,4 +1,4 @@
-// Api: requests of the main thread to the cluster's own API. They are made as `system:root`, who may do everything.
+// Sends the main thread's requests to the cluster's own API, as the superuser `system:root`.
 
 import type { ServerProtocol } from '../kubernetes/apiserver/index.js'
 import type { Ref } from '../runtime/actor/index.js'

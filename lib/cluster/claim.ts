@@ -1,5 +1,5 @@
-// Claim: what one process at a time may have. A claim is a listening socket on a loopback address that nothing else uses: the
-// system grants it once, and takes it back when the process ends, however it ends.
+// A lock between processes, implemented as a listening socket on an unused loopback address. The kernel releases it when the process exits
+// for any reason.
 
 import { createHash } from 'node:crypto'
 import * as net from 'node:net'

@@ -1,40 +1,40 @@
-// ClusterOptions: a cluster's shape, and what else its start is given.
+// The options of a cluster's start: its shape, data directory and ports.
 
 import { type ClusterShape, defaultShape } from '../plan/index.js'
 import type { BroughtCredentials } from './pki/credentials.js'
 
 export interface ClusterOptions extends Partial<ClusterShape> {
-  /** Undefined: a temporary directory that goes with the cluster. */
+  /** If undefined, a temporary directory is used and removed with the cluster. */
   readonly dataDir?: string
   /** The first port to try for the API; the next free one is taken. */
   readonly port?: number
-  /** No other port will do. */
+  /** Fail if `port` is taken. */
   readonly isPortFixed?: boolean
   /** Where the API listens; default: 127.0.0.1. */
   readonly apiHost?: string
   readonly credentials?: BroughtCredentials
-  /** The file that `kabuki member keys` wrote: it joins that cluster. */
+  /** Join the cluster whose keys `kabuki member keys` wrote to this file. */
   readonly memberKeys?: string
-  /** On a real etcd it is what a kube-apiserver is: it keeps no record there, and asks for none. */
+  /** Use an external etcd as kube-apiserver does, without a membership record. */
   readonly isUnrecorded?: boolean
-  /** The first port to try for the page; the next free one is taken. Undefined: there is no page. */
+  /** The first port to try for the dashboard. If undefined, there is no dashboard. */
   readonly pagePort?: number
   readonly seed?: number
   readonly timeScale?: number
-  /** It records the requests that it serves, as clusters for tests do. */
+  /** Record the requests that the API serves. */
   readonly keepsHistory?: boolean
-  /** What threads load, where it is not the product's own bundle. */
+  /** The module that threads load instead of the package's bundle. */
   readonly rosterUrl?: string
   readonly workerUrl?: (actor: string) => string
   readonly onProgress?: (step: string) => void
-  /** Aborted: it stops at once, whatever it is doing. */
+  /** Aborting stops the cluster immediately. */
   readonly signal?: AbortSignal
 }
 
 export const etcdPortsOf = ({ etcdPort, etcd, stores }: ClusterShape): readonly number[] =>
   etcdPort === 0 || etcd !== undefined ? [] : Array.from({ length: stores }, (_, index) => etcdPort + index)
 
-/** The real etcd that keeps it, and where in it; empty: stores of its own do. */
+/** The endpoints and prefix of the external etcd. Empty if the cluster has its own store. */
 export const keptInOf = ({ etcd }: ClusterShape): string => (etcd === undefined ? '' : `${etcd.servers.join(',')} under ${etcd.prefix}`)
 
 export function definedOf(options: ClusterOptions): Partial<ClusterShape> {

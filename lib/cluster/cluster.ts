@@ -1,4 +1,4 @@
-// Cluster: a whole cluster in this process: addresses, certificates, clock, plan and supervisors put together.
+// A whole cluster in this process. It combines addresses, certificates, the clock, the plan and the supervisors.
 
 import * as path from 'node:path'
 import type { ControlRequest } from '../io/control/node/index.js'
@@ -35,7 +35,7 @@ import { Entrance } from './start/entrance.js'
 import { untilReady } from './start/until-ready.js'
 import { type StoredCluster, storeAdvice } from './stored-cluster.js'
 
-/** It was told to stop before it was ready. */
+/** The cluster was stopped before it became ready. */
 export class ClusterStopped extends Error {
   constructor() {
     super('the cluster was stopped before it was ready')

@@ -1,4 +1,4 @@
-// CommandLine: commands that are printed to be pasted into a shell.
+// Formats commands that users paste into a shell.
 
 export const dataDirDefault = './.kabuki'
 

@@ -1,7 +1,7 @@
-// DataDir: a cluster's directory: its disks, logs, certificates, and the few facts kept between starts.
+// Manages a cluster's data directory: disks, logs, certificates and the facts that are kept between starts.
 //
-// Guarantee: at most one process uses it. The claim is the control socket, bound before anything is written: who can connect to
-// it finds that process; a socket nobody answers is left over from one that was killed, and is replaced by one at a time.
+// At most one process uses a directory. The lock is the control socket, which is bound before anything is written. A socket that nobody
+// listens on was left by a killed process, and only one process at a time may replace it.
 
 import { spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'

@@ -1,4 +1,4 @@
-// DriverFolders: what drivers expect to find of each kubelet, as upstream's has it below its `--root-dir`; and where they describe devices.
+// Creates the directories that CSI and DRA drivers expect below a kubelet's `--root-dir`, and the one for device descriptions.
 
 import { mkdirSync } from 'node:fs'
 import * as path from 'node:path'

@@ -1,9 +1,7 @@
-// FreePort: ports of this machine that nobody uses, found or claimed.
+// Finds and reserves free ports.
 //
-// A port that is free now may be taken by the time it is bound. A claim keeps it: other clusters leave it alone from the moment
-// it is chosen until this process ends, also while nothing listens there, as when an apiserver starts again. The claim of
-// port N is a socket on port N of an address that stands for all claims. Of other programs it keeps those away that listen on all
-// addresses.
+// A free port may be taken before it is bound. A reservation keeps other clusters away until this process exits, even while an API server
+// restarts. Port N is reserved by a socket on port N of a dedicated address, which also keeps away programs that listen on all addresses.
 
 import { type ClaimedPort, holdDatagrams } from '../io/network/index.js'
 import { type Listen, listenAlone, type Release } from './claim.js'

@@ -1,7 +1,5 @@
-// Ground: what a cluster has to itself while it runs: its data directory, its loopback addresses, its ports.
-//
-// Guarantee: nobody else gets any of it before it is released or this process has ended, and a temporary directory goes with the
-// process, even if that ends without a word.
+// Holds what a running cluster owns exclusively: its data directory, loopback addresses and ports. They are freed on release or when the
+// process exits. A temporary directory is removed even if the process is killed.
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'

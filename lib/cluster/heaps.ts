@@ -1,6 +1,5 @@
-// Heaps: how much memory a thread may take, and how much room it has for what is new, by the actor that it is started for.
-//
-// Guarantee: the store's quota and the threads' budgets fit each other, so the store rejects writes before a thread runs out of memory.
+// Chooses the heap limits of a thread from the actor that it runs. The limits match the store's quota, so the store rejects writes before a
+// thread runs out of memory.
 
 import type { ClusterShape } from '../plan/index.js'
 import type { HeapLimits } from '../runtime/threads/index.js'

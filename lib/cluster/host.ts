@@ -1,4 +1,4 @@
-// Host: the runtime with a cluster's ports, and with the network that they share.
+// The threaded runtime, configured with a cluster's ports and their shared network.
 
 import type { KernelRules } from '../containers/pod-network/node/index.js'
 import { AddressTable, addressTableBytes, firewallName, movedName, Network, setFirewall } from '../io/network/index.js'

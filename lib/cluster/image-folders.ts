@@ -1,4 +1,4 @@
-// ImageFolders: images that are a folder of the user's: their files are read as the cluster starts.
+// Reads the images that are directories of the user's, when the cluster starts.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import * as path from 'node:path'

@@ -1,4 +1,4 @@
-// cluster: a whole cluster in this process, and what it answers to commands.
+// A whole cluster in this process, and the handlers of its control socket.
 
 export { type ClaimedAddresses, claimAddresses, nodeAddress, podCidr, serviceCidr } from './addresses.js'
 export { restoreBackup } from './backup/restore.js'

@@ -1,4 +1,4 @@
-// Kubernetes version: which one a cluster starts with. An option goes before the environment, and that before what its data directory remembers.
+// Chooses the Kubernetes version to start: the option first, then the environment, then the data directory.
 
 import { defaultVersion, type KubernetesVersion, parseVersion, upgradeRefusal, versionVariable } from '../kubernetes/gates/index.js'
 import type { ClusterOptions } from './cluster-options.js'

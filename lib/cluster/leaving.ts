@@ -1,5 +1,5 @@
-// Leaving: a kabuki that stops gives its leases back while its way to etcd is still open. So other members lead at once, and the Service
-// `kubernetes` no longer names it. Where etcd does not answer in time, the leases run out instead.
+// Releases this process's Leases on shutdown, while it can still reach etcd. Other members then take over at once, and the `kubernetes`
+// Service stops listing it. If etcd does not respond in time, the Leases expire instead.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SupervisorProtocol } from '../../actors/supervisor.js'

@@ -1,4 +1,4 @@
-// Modules: where the bundles are that threads load, from wherever this file runs.
+// Locates the bundles that threads load.
 
 import type { ClusterShape } from '../plan/index.js'
 

@@ -1,4 +1,4 @@
-// Network: which addresses a cluster has beside those that it has claimed, and who routes them.
+// Chooses a cluster's addresses other than its loopback ranges, and how they are routed.
 
 import type { KernelRules } from '../containers/pod-network/node/index.js'
 import { hasOwnNetwork } from '../io/network/index.js'

@@ -1,4 +1,4 @@
-// Parts: what a cluster is made of before any of its actors runs: shape, certificates, its place among members, plan and runtime.
+// Assembles a cluster before any actor runs: its shape, certificates, membership, plan and runtime.
 
 import { existsSync } from 'node:fs'
 import { totalmem } from 'node:os'

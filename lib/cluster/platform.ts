@@ -1,4 +1,4 @@
-// Platform: where a cluster cannot run. It needs Unix sockets, signals and modes of files, which Windows lacks.
+// Rejects Windows, which lacks the Unix sockets, signals and file modes that a cluster needs.
 
 /** Throws an Error that says what to do. */
 export function refuseWindows(platform: string): void {

@@ -1,4 +1,4 @@
-// Ports: the table of real ports that the threads of a cluster are handed, by kind. Each is loaded when an actor that uses it starts.
+// The real ports that a cluster's threads can use, by kind. Each is loaded when the first actor needs it.
 
 import { immediate, type PortTable } from '../runtime/threads/index.js'
 

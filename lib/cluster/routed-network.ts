@@ -1,4 +1,4 @@
-// RoutedNetwork: the network namespace of a cluster with real pods. Only such a cluster loads this.
+// Sets up the network namespace of a cluster with real containers. Other clusters never load this file.
 
 import { KernelRules, setUpNetwork } from '../containers/pod-network/node/index.js'
 import { clusterDnsIndex } from '../kubernetes/names/index.js'

@@ -1,4 +1,4 @@
-// RuncFacts: what the Nodes of a cluster with real containers say of the machine, before any of them has started its runtime.
+// The machine information that Nodes with real containers report before their runtime has started.
 
 import { execFile } from 'node:child_process'
 import { release } from 'node:os'

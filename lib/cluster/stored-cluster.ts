@@ -1,7 +1,7 @@
-// StoredCluster: what a data directory says of the cluster that it holds, before anything of that cluster runs.
+// Reads what a data directory records about its cluster, before the cluster starts.
 //
-// Guarantee: a directory whose store has served is never taken for a new one while cluster.json or a member's mark is left, and a store
-// that is there is never given another name.
+// A directory whose store has served is never treated as new while cluster.json or a member's marker remains, and an existing store is
+// never renamed.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

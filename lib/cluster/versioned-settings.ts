@@ -1,4 +1,4 @@
-// Versioned settings: flags are read before the version of their cluster is known. What only some versions accept is checked here.
+// Checks the settings that only some Kubernetes versions accept. Flags are parsed before the version is known.
 
 import { gatesOf } from '../kubernetes/gates/index.js'
 import type { ClusterShape } from '../plan/index.js'

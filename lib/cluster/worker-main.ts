@@ -1,4 +1,4 @@
-// worker-main: a worker thread whose roster is a module named by whoever started it. The product's threads are made by build/bundle.ts.
+// The entry point of a worker thread that loads its roster from a given module. The package's own threads use bundles instead.
 
 import { workerData } from 'node:worker_threads'
 import type { WorkerSetup } from '../runtime/threads/index.js'

@@ -1,6 +1,5 @@
-// Restore: makes the data directory of a new cluster from a saved state.
-//
-// Guarantee: it touches no directory that has a cluster, and a directory that it did not finish is never taken for one.
+// Creates the data directory of a new cluster from a backup. It never touches a directory that holds a cluster, and an unfinished restore
+// is never mistaken for one.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

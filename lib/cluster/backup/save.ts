@@ -1,7 +1,5 @@
-// Save: writes the state of a cluster's store to a file, whether the cluster runs or not.
-//
-// Guarantee: a saved file was read back and every checksum in it was right before it has its name; it holds every write that was
-// answered before the save began.
+// Writes a backup of a running or stopped cluster's store. The backup contains every write that was acknowledged before it began. The file
+// gets its final name only after it has been read back and its checksums have been verified.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

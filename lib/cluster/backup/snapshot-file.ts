@@ -1,4 +1,4 @@
-// Snapshot file: a saved state as bytes on disk, and the facts that are told of it.
+// Reads and verifies backup files, and summarizes their contents.
 
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'

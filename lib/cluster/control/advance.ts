@@ -1,8 +1,8 @@
-// Advance: moves a cluster's time far, in steps, so that what one component does at its time comes before what others do later.
+// Advances the cluster's clock in steps, so that timers in different components fire in the right order.
 
 export interface ClockParams {
   readonly advanceMs?: number
-  /** How much of it at a time; what falls due within a step does so together. */
+  /** The step size. Timers that are due within one step fire together. */
   readonly stepMs?: number
   readonly scale?: number
 }

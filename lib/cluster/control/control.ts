@@ -1,4 +1,4 @@
-// Control: what a running cluster answers on its control socket.
+// Dispatches the requests that arrive on a cluster's control socket.
 
 import type { Wanted } from '../../faults/index.js'
 import type { ControlRequest } from '../../io/control/node/index.js'

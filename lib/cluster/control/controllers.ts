@@ -1,7 +1,6 @@
-// Controllers: `kabuki controller add` and `remove`. Only the control socket leads here, never the API or the page.
+// Handles `kabuki controller add` and `remove`, which only the control socket offers. A rejected controller changes nothing.
 //
-// A user's controller asks the API as the user `kabuki:controller-NAME`. Its rights are a ClusterRole and a binding of that name.
-// Guarantee: a controller that is refused has changed nothing, and one of its name goes on as it was.
+// A controller calls the API as the user `kabuki:controller-NAME`, with a ClusterRole and a binding of that name.
 
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,6 +1,6 @@
-// Drain: one step of `kabuki node remove` for a real node. The command repeats it, so that it can show progress and be interrupted.
+// Performs one step of `kabuki node remove` for a real node. The command repeats it, so it can show progress and be interrupted.
 //
-// Guarantee: unless forced, pods go only by eviction, and the Node is deleted only once its kubelet has said that they have ended.
+// Unless the removal is forced, pods are only evicted, and the Node is deleted only after its kubelet reports that they have stopped.
 
 import { answered, askApi } from '../api.js'
 import type { ClusterActors } from '../cluster-info.js'

@@ -1,5 +1,5 @@
-// Experiments: those that the page starts, one at a time. They run here as `kabuki chaos run` runs them, so they go on and heal when the page
-// is closed, or when its server dies.
+// Runs the experiments that the dashboard starts, one at a time. They run in the main thread, so they finish and heal their faults even if
+// the browser tab is closed or the dashboard's server dies.
 
 import { defaultShape } from '../../plan/index.js'
 import { runOnThreads } from '../../proof/chaos-run/index.js'
@@ -12,7 +12,7 @@ type Control = (method: string, params: object) => Promise<unknown>
 export class Experiments {
   readonly #cluster: ClusterInfo
   readonly #control: Control
-  /** Of the one that runs, or else of the last. */
+  /** Progress of the running experiment, or of the last one. */
   progress: Progress | undefined
   #stopping = new AbortController()
 

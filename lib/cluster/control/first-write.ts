@@ -1,7 +1,7 @@
-// First write: when a user could first write after a fault. A probe creates one Event over HTTPS, at the address that kubectl uses.
+// Measures when a client could first write after a fault. A probe creates one Event over HTTPS, at the address that kubectl uses.
 //
-// Guarantee: the probe is no hit of an API rule, so it never uses up a fault that is meant for the client under test. It asks as the user
-// whom rules spare, and itself waits for the rules that hit every write. It stops when it has succeeded, or when nobody asks any more.
+// The probe never uses up an API fault meant for the client under test: its user is exempt from rules, and it waits out the rules that hit
+// every write. It stops when it succeeds or when nobody polls it any more.
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -37,7 +37,7 @@ interface Params {
 }
 
 const retryMsMin = 50
-/** Of the time that it has tried: a long outage needs less precision, and every attempt costs a handshake. */
+/** The retry delay as a share of the time so far: a long outage needs less precision, and every attempt costs a handshake. */
 const retryShare = 0.02
 /** After so long, another attempt starts beside one that hangs: it may reach another apiserver. */
 const patienceMs = 1_000

@@ -1,6 +1,6 @@
-// History: the requests that a cluster's apiservers have served, kept in the main thread, where no fault reaches them.
+// Records the requests that the API servers have served. It lives in the main thread, where faults cannot reach it.
 //
-// Guarantee: what is read is whole, or refused. Writes and reads are bounded apart, so a client that polls pushes out no write.
+// A read returns complete results or fails. Writes and reads have separate limits, so a polling client cannot push out writes.
 
 import type { HistoryEntry, HistoryProtocol, OpenRequest, RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver/index.js'
 import type { Actor, Ref } from '../../runtime/actor/index.js'
@@ -9,15 +9,15 @@ import type { ClusterActors } from '../cluster-info.js'
 export interface HistoryOptions {
   readonly user?: string
   readonly group?: string
-  /** Only what comes after the entry with this `sequence`. */
+  /** Return only the entries after the one with this `sequence`. */
   readonly after?: number
-  /** Also `get`, `list` and `watch`. Without it: writes, connections to pods, and all that was denied. */
+  /** Include `get`, `list` and `watch`. By default, only writes, connections to pods and denied requests are returned. */
   readonly reads?: boolean
 }
 
 export type Whose = Pick<HistoryOptions, 'user' | 'group'>
 
-/** Of writes, and of reads. */
+/** The limit applies to writes and reads separately. */
 const entriesMax = 50_000
 /** An entry with a long command or many changes counts once more for each so many characters. */
 const entryLength = 1_024

@@ -1,4 +1,4 @@
-// Images: makes a program of the host an image of a running cluster, or takes it away. Only the control socket leads here, never the API or the page.
+// Adds and removes host programs as images of a running cluster. Only the control socket offers this.
 
 import { statSync } from 'node:fs'
 import * as path from 'node:path'
@@ -10,13 +10,13 @@ import type { ChangeableCluster } from './machines.js'
 import { reviseMachines } from './machines.js'
 
 export interface ProgramOptions {
-  /** Where it runs. Default: the current directory. */
+  /** The working directory. Default: the current directory. */
   readonly cwd?: string
-  /** Variables that it has in every pod. PATH is that of this process, unless it is given here. */
+  /** Environment variables for every pod. PATH defaults to this process's PATH. */
   readonly env?: Readonly<Record<string, string>>
-  /** A pod's `args` are appended to the command, even if that is no script. */
+  /** Append a pod's `args` to the command, even if the command is not a script. */
   readonly allowArgs?: boolean
-  /** Pods may choose any command and variable, and `exec` runs on this machine. Whoever may create a pod can then do all that you can. */
+  /** Let pods set any command and variable, and run `exec` on this machine. Anyone who can create a pod then has your rights. */
   readonly trustPods?: boolean
 }
 

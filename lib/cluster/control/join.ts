@@ -1,7 +1,7 @@
-// Join: `kabuki node join-command`. It makes a bootstrap token, and what `kubeadm init` would have made.
+// Handles `kabuki node join-command`: it creates a bootstrap token and the objects that `kubeadm init` would create.
 //
-// Guarantee: what an administrator has changed or deleted stays so. Rights and the kube-proxy add-on are made only while there is no
-// `kubeadm-config`, which comes last. ConfigMaps are applied without force, so they follow the cluster until somebody else edits them.
+// An administrator's edits and deletions are kept. RBAC objects and the kube-proxy add-on are created only until `kubeadm-config` exists,
+// which is created last. ConfigMaps are applied without force, so they follow the cluster until someone else edits them.
 
 import { createHash, X509Certificate } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'

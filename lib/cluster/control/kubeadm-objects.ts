@@ -1,4 +1,4 @@
-// Kubeadm objects: what `kubeadm join` and the kubelet that it starts expect of a cluster, under the names that `kubeadm init` gives. Pure.
+// Builds the objects that `kubeadm join` and its kubelet expect, with the names that `kubeadm init` gives them.
 
 import { standInLabel } from '../../kubernetes/names/index.js'
 import { clusterPodRange } from '../../kubernetes/network/index.js'

@@ -1,4 +1,4 @@
-// Machines: makes the machines of a running cluster what its plan says after a change of its nodes. It writes no API object.
+// Starts and stops machines so that they match the plan after nodes are added or removed. It writes no API objects.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'

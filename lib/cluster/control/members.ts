@@ -1,4 +1,4 @@
-// Members: `kabuki member keys`, `list` and `remove`.
+// Handles `kabuki member keys`, `list` and `remove`.
 
 import { memberOf } from '../../kubernetes/names/index.js'
 import { workerIndex } from '../../plan/index.js'
@@ -13,8 +13,7 @@ export interface MemberRemoved {
   readonly done: string
 }
 
-/** Of nodes that are deleted at once. */
-const atOnceMax = 16
+const parallelDeletesMax = 16
 
 export function membershipOf({ membership }: ClusterInfo): Membership {
   if (membership !== undefined) return membership
@@ -34,7 +33,7 @@ export async function removeMember(cluster: ClusterInfo, { number }: { readonly 
         await deletePods(cluster, name)
       }
     }
-    await Promise.all(Array.from({ length: atOnceMax }, deleteEach))
+    await Promise.all(Array.from({ length: parallelDeletesMax }, deleteEach))
   })
   return { number, nodes, done: `removed member ${number}${nodes === 0 ? '' : `, with its ${nodes === 1 ? 'node' : `${nodes} nodes`}`}` }
 }

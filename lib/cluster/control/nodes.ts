@@ -1,6 +1,5 @@
-// Nodes: `kabuki node add` and `kabuki node remove`.
-//
-// Guarantee: a request that is refused has changed nothing, and the pods of a removed node are deleted only once nothing runs on it.
+// Handles `kabuki node add` and `remove`. A rejected request changes nothing. The pods of a removed node are deleted only after everything
+// on it has stopped.
 
 import { memberOf } from '../../kubernetes/names/index.js'
 import {
@@ -22,13 +21,13 @@ import { changeMachines } from './machines.js'
 export { changeMachines }
 
 export interface NodeOptions {
-  /** `worker-N`. Default: the one after the highest. */
+  /** `worker-N`. Default: the highest number plus one. */
   readonly name?: string
   readonly labels?: AddedNode['labels']
   readonly taints?: AddedNode['taints']
-  /** Default: in a cloud the next of its zones; otherwise none. */
+  /** Default: the next zone if the cluster has zones, otherwise none. */
   readonly zone?: string
-  /** Its size: `{ cpu: '2', memory: '4Gi', pods: '20' }`. What is not named is as on every node. */
+  /** For example `{ cpu: '2', memory: '4Gi', pods: '20' }`. Other resources keep their defaults. */
   readonly capacity?: Readonly<Record<string, string | number>>
 }
 

@@ -1,4 +1,4 @@
-// Page: where browsers find a running cluster, and what the page's server is told by the main thread.
+// Starts the dashboard, issues its access tokens, and sends it the log of injected faults.
 
 import { createHmac } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'

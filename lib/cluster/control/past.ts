@@ -1,4 +1,4 @@
-// Past: what a cluster's store has become since a revision, as text that this process does not read.
+// Returns the changes in the store since a revision. Objects are passed on as text, without being parsed.
 
 import type { ServerProtocol } from '../../kubernetes/apiserver/index.js'
 import { control } from '../../plan/index.js'
@@ -40,7 +40,7 @@ interface Changes extends Omit<PastReply, 'changes'> {
 const askMs = 5_000
 const idleMs = 2_000
 const window = 1_024
-const bytesMax = 16 << 20 // Of one answer.
+const bytesMax = 16 << 20 // Per response.
 const root = '/registry/'
 /** Not only objects, so that every revision shows itself. */
 const everyKey = { key: '\0', end: '\0' }

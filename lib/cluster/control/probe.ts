@@ -1,4 +1,4 @@
-// Probe: one call of a Service from inside the cluster. The kube-proxy of a node makes it, so it needs neither a pod nor the API.
+// Calls a Service once from inside the cluster. A node's kube-proxy makes the call, so it needs no pod and no API server.
 
 import type { KubeProxyProtocol } from '../../../actors/roster.js'
 import { callersOf, type Probe, type ProbeAnswer, probeTimeoutMs } from '../../proof/probe/index.js'

@@ -1,7 +1,5 @@
-// ProcessGroups: whether a thread of a group of processes has work to do. On a busy machine a program that is silent may only be waiting
-// for a processor.
-//
-// Only Linux tells. Elsewhere no group is ever runnable.
+// Checks whether any thread of a process group is runnable: on a busy machine, a silent program may just be waiting for a CPU. This works
+// only on Linux. Elsewhere no group is ever reported as runnable.
 
 import { readdirSync, readFileSync } from 'node:fs'
 

@@ -1,7 +1,7 @@
-// Reset: takes a cluster back to how it was at a moment, for the next test. What its store held then is kept as bytes, unread.
+// Restores the store to a remembered state between tests. The state is kept as unparsed bytes.
 //
-// Everybody who watches sees objects change and go, as with any write. What a component was about to write comes a moment later, and is
-// taken back too. The leases of components, and events, are of now and stay.
+// Watchers see ordinary updates and deletions. Writes that were already in flight are undone too. Events and the Leases of components are
+// left alone.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeChanges } from '../../plan/index.js'
@@ -35,9 +35,9 @@ export interface Remembered {
 }
 
 export interface ResetOptions {
-  /** Takes back the time that was skipped. */
+  /** Set the clock back by the time that was skipped. */
   readonly clock?: boolean
-  /** Ends all faults first. */
+  /** Heal all faults first. */
   readonly faults?: boolean
 }
 

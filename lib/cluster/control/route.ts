@@ -1,4 +1,4 @@
-// Route: where connections to a service go, as the kube-proxies of all nodes tell it.
+// Asks the kube-proxy of every node where it sends connections to a Service.
 
 import type { KubeProxyProtocol } from '../../../actors/roster.js'
 import type { Explanation } from '../../kubernetes/proxy/index.js'

@@ -1,4 +1,4 @@
-// Routes: what this machine has of the routes between machines, and the commands that make them on each.
+// Reports which routes between machines this machine has, and the commands that create them on each machine.
 
 import * as fs from 'node:fs'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'

@@ -1,10 +1,11 @@
-// Settle: waits until a cluster has nothing left to do, and cuts short the delays that pods wait for.
+// Waits until a cluster is idle, and skips the delays that pods are waiting for.
 //
-// It knows three kinds of work. Messages under way, open requests and threads that wait for a processor are certain, and are waited out.
-// A brief wait of an actor is probably a retry, and is waited for while things still change. A program's timers cannot be seen: only a
-// stretch of silence covers them. A delay is skipped only when all is quiet, so that everybody has seen the state before it.
+// Messages in flight, open requests and runnable threads are certain signs of work, and are always waited for. An actor's short timer is
+// probably a retry, and is waited for while objects still change. The timers of external programs are invisible, so only a quiet period
+// covers them. A delay is skipped only when everything is quiet, so that all components have seen the state before it.
 //
-// Real containers go by no clock of the cluster's: moving it on would use up their probes and their grace. So there such a delay is waited out.
+// Real containers do not follow the cluster's clock, and advancing it would use up their probes and grace periods. With them, delays are
+// not skipped.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver/index.js'
@@ -35,7 +36,7 @@ interface Look {
 const lookMs = 10
 /** While others are at work it looks less and less often, so as to leave them the processor. */
 const lookMsMax = 80
-/** Of a long quiet, so much passes between two looks. */
+/** The longest polling interval while the cluster is idle. */
 const silenceMsMax = 250
 /** The quiet before a delay is skipped. If it was too short, somebody has missed a state, as happens in a real cluster. */
 const stageMs = 40

@@ -1,4 +1,4 @@
-// Status: how the machines, threads and actors of a running cluster are. It needs no API server.
+// Reports the state of a running cluster's machines, threads and actors. It works without an API server.
 
 import type { SupervisorProtocol } from '../../../actors/roster.js'
 import type { ActorLine, ClusterStatus, MachineStatus } from '../../kubernetes/health/index.js'

@@ -1,4 +1,4 @@
-// Store members: what `kabuki store` asks of the members of a running cluster's store.
+// Handles the `kabuki store` commands that list and change the store's members.
 
 import type { Failure, Outcome, Ref } from '../../runtime/actor/index.js'
 import type { Replacement, StoreMemberProtocol, StoreMembers, StoreReplacement } from '../../store/member/index.js'

@@ -1,4 +1,4 @@
-// Store snapshot: what a running cluster answers to `kabuki store save`: a snapshot of its store, part by part.
+// Serves a snapshot of a running cluster's store in chunks, for `kabuki store save`.
 
 import type { Ref } from '../../runtime/actor/index.js'
 import type { StoreMemberProtocol } from '../../store/member/index.js'
@@ -24,7 +24,7 @@ export interface SnapshotPartReply {
 const freshTimeoutMs = 60_000 // The whole state is written first.
 const partTimeoutMs = 15_000
 
-/** Of the first member that can: it has everything that was answered before this was asked. */
+/** Asks the members in turn. The snapshot contains every write that was acknowledged before this call. */
 export async function freshSnapshot(cluster: ClusterInfo): Promise<FreshSnapshot> {
   const members = storesOf(cluster)
   if (members.length === 0) throw new Error('this cluster has no store of its own: save its etcd with etcdctl')

@@ -1,4 +1,4 @@
-// ApiRules: the rules of the API on threads. Their counter runs in the main thread, from the first rule until the last has ended.
+// Applies API fault rules on threads. Their hit counter runs in the main thread while any rule is active.
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { apiserversOf, type Hits, RuleCounter, ruleCounterAddress } from '../../faults/index.js'

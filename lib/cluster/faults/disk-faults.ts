@@ -1,4 +1,4 @@
-// DiskFaults: makes the disks of store members slow, full or failing on threads, and damages their logs.
+// Makes the disks of store members slow, full or failing on threads, and corrupts their logs.
 
 import type { Conditions } from '../../faults/index.js'
 import type { Ref } from '../../runtime/actor/index.js'

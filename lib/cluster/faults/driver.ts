@@ -1,5 +1,5 @@
-// FaultDriver: runs the injector of lib/faults against a cluster on threads. It lives in the main thread, so it works whatever is broken.
-// A cluster loads it when it is first asked about faults.
+// Runs the fault injector against a cluster on threads. It is loaded on first use, and lives in the main thread, so it works whatever is
+// broken.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import {

@@ -1,6 +1,5 @@
-// ForeignNodes: the nodes whose kubelets are no actors of this process, as the API last listed them.
-//
-// One whose link has a fault is remembered as it was, so that it stays cut off and can be healed while the API is down or its Node is deleted.
+// Tracks the nodes whose kubelets run outside this process. A node with a network fault is remembered, so that it stays cut off and can be
+// healed even while the API is down or its Node is deleted.
 
 import type { Topology } from '../../faults/index.js'
 import { isOwnNodeName, memberOf } from '../../kubernetes/names/index.js'

@@ -1,4 +1,4 @@
-// ClusterHost: adds the faults of Kubernetes to those that hit any actors on threads. Each act and each condition is a line that leads to its mechanism.
+// Adds Kubernetes faults to the generic faults of actors on threads. It maps each action and condition to the code that applies it.
 
 import {
   type Act,
@@ -46,7 +46,6 @@ export class ClusterHost extends ThreadsHost {
     return this.#survey.topology(wanted)
   }
 
-  /** Of a name that a fault was aimed at. */
   isForeign(name: string): boolean {
     return this.#survey.foreign.has(name) && !this.#cluster.plan.machines.some(machine => machine.name === name)
   }

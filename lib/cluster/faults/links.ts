@@ -1,4 +1,4 @@
-// Links: hands the conditions of the links between machines to all threads, for their messages and for the traffic of pods.
+// Sends the state of the links between machines to all threads, where it affects messages and pod traffic.
 
 import { loopback, placeForeign, placeServers } from '../../io/network/index.js'
 import type { PlannedArgs } from '../../plan/index.js'

@@ -1,4 +1,4 @@
-// PodFaults: brings the faults of pods to the kubelets on threads, by their supervisors, which keep them for each later life.
+// Sends pod faults to the kubelets through their supervisors, which apply them again after a restart.
 
 import { type Act, type Conditions, killPod } from '../../faults/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'

@@ -1,4 +1,4 @@
-// Survey: finds the topology of a cluster on threads. The main thread knows machines and parts; only pods and labels need the API.
+// Finds the topology of a cluster on threads. The main thread knows machines and components; only pods and labels need the API.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerManagerProtocol, SupervisorProtocol } from '../../../actors/roster.js'

@@ -1,4 +1,4 @@
-// Candidate: what a kabuki that starts on a real etcd says of itself to the record.
+// Describes a kabuki process that asks to join the cluster recorded in an external etcd.
 
 import { hostname } from 'node:os'
 import type { ApiserverSettings } from '../../kubernetes/apiserver/index.js'

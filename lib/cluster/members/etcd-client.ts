@@ -1,4 +1,4 @@
-// EtcdClient: the main thread's own way to a real etcd. It is there before any actor is, and no fault of `kabuki chaos` reaches it.
+// The main thread's own connection to an external etcd. It exists before any actor does, and faults do not affect it.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Channel } from '../../io/grpc/client/index.js'

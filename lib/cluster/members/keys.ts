@@ -1,6 +1,5 @@
-// Keys: what members of one cluster share, and `kabuki member keys` hands over as a file. Whoever has it may do anything to the cluster.
-//
-// Each member keeps a copy beside its certificates, and signs its own certificates with these authorities.
+// The keys that all members of a cluster share, as `kabuki member keys` exports them. They give full control of the cluster. Each member
+// stores a copy and signs its own certificates with these CAs.
 
 import { createHash, createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -51,7 +50,7 @@ export function keepKeys(dataDir: string, keys: MemberKeys): void {
   replace(sharedKeysFile(dataDir), `${JSON.stringify(keys)}\n`)
 }
 
-/** Of the authority that the directory has; '': it has none. */
+/** The digest of the directory's CA key, or '' if it has none. */
 export function authorityIn(dataDir: string): string {
   try {
     return keyDigest(fs.readFileSync(path.join(dataDir, 'pki', 'ca.crt'), 'utf8'))
@@ -60,7 +59,7 @@ export function authorityIn(dataDir: string): string {
   }
 }
 
-/** Of the public key in a certificate, or of a private key. */
+/** Accepts a certificate or a private key, and hashes the public key. */
 export const keyDigest = (pem: string): string => digestOf(createPublicKey(pem).export({ type: 'spki', format: 'der' }))
 
 export const digestOf = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex')

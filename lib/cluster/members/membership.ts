@@ -1,7 +1,7 @@
-// Membership: the place of this kabuki in a cluster on a real etcd, from before its data directory is written until it stops.
+// Maintains this process's membership in a cluster on an external etcd, from before its first write until it stops.
 //
-// Guarantee: a start that is refused by the record as it stood has written nothing. No two processes hold one number; one that was cut off or
-// stood still, and finds its number taken or itself removed, is told so within a beat of reaching etcd again.
+// A rejected start writes nothing. No two processes hold the same member number. A process that was cut off or paused, and has lost its
+// number, learns that within one heartbeat of reaching etcd again.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MemberLine } from '../../kubernetes/health/index.js'
@@ -20,7 +20,7 @@ import { leaseSeconds, type Reading, Register } from './register.js'
 const beatMs = 2_000
 /** Nobody waits longer for a member of etcd to list the members, or to stop. */
 const hurryMs = 500
-/** Of one change: each conflict is another member's success. */
+/** Attempts per change. Each conflict means that another member has succeeded. */
 const triesMax = 32
 const retryMs = 250
 

@@ -1,6 +1,5 @@
-// Presence: which process runs as a member. It stands in etcd under a lease, so it goes some seconds after its process, by etcd's clock alone.
-//
-// On its own machine it is known sooner that a process has ended, so a start after a crash waits for nothing.
+// Records which process runs as a member. The key has an etcd lease, so it expires a few seconds after the process exits. On the same
+// machine a dead process is detected directly, so a restart after a crash does not wait.
 
 import * as fs from 'node:fs'
 import { hostname } from 'node:os'

@@ -1,13 +1,13 @@
-// Record: what etcd says of the cluster under a prefix and of its members, and whether a kabuki that starts may be one of them. Pure.
+// The record of a cluster and its members in etcd, and the pure rules that decide whether a process may join.
 //
-// Until its keys are handed over a cluster has one member, and whoever starts while that one does not run takes its place, with an authority of
-// its own: so `--ephemeral` and a lost data directory work on an old prefix. From then on only those with the keys get in.
+// Until its keys are exported, a cluster has one member. A process that starts while that member is down replaces it with a new CA, so
+// `--ephemeral` and a lost data directory work on an old prefix. After the export, only processes with the keys may join.
 
 import { upgradeRefusal } from '../../kubernetes/gates/index.js'
 import { membersMax } from '../../kubernetes/network/index.js'
 import { getOwn } from '../../runtime/std/index.js'
 
-/** Of the record, the file of keys, and all else that members must read alike. */
+/** The format version of the record, the keys file, and everything else that members share. */
 export const recordFormat = 1
 
 export interface ClusterRecord {
@@ -33,7 +33,7 @@ export interface Settings {
 
 export interface Member {
   readonly number: number
-  /** Of its data directory. */
+  /** The ID of its data directory. */
   readonly id: string
   readonly host: string
   /** Absent: it serves only its own machine. */
@@ -70,7 +70,7 @@ export interface Admitted {
 }
 
 export const clockWasMoved = 'its clock was moved or scaled, and members go by the clocks of their machines'
-/** Of the fixed ones; '': loopback addresses. */
+/** One of the fixed settings. The value '' means loopback addresses. */
 export const servicesSetting = '--service-cluster-ip-range'
 const elsewhere = 'correct --etcd-servers and --etcd-prefix, or choose another --data-dir'
 const howToJoin = 'run `kabuki member keys FILE` on a member, and start with --member-keys FILE and a new data directory'
@@ -179,7 +179,7 @@ function unreadable(
   )
 }
 
-/** Of the text in etcd. A text says why it cannot be used. */
+/** Parses the record, or returns an error message. */
 export function recordOf(text: string): ClusterRecord | string {
   const damaged = 'its record of the cluster is damaged, or was not written by kabuki: restore etcd, or choose another --etcd-prefix'
   let read: Partial<ClusterRecord> | null

@@ -1,7 +1,7 @@
-// Register: the keys in etcd that hold the record, `PREFIX/kabuki/cluster`, and the presence of each member that runs, `PREFIX/kabuki/running/N`.
+// Reads and writes the cluster's record (`PREFIX/kabuki/cluster`) and the presence of running members (`PREFIX/kabuki/running/N`).
 //
-// Guarantee: every change compares the record, and writes it. So what was decided on one reading happens only if no member came or went since,
-// but for presences that ran out.
+// Every change compares and writes the record, so a decision takes effect only if no member has joined or left since, apart from expired
+// leases.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type EtcdRangeResponse, type EtcdTxnResponse, etcdMethods } from '../../store/etcd-storage/index.js'
@@ -10,7 +10,7 @@ import { hasEnded, type Presence } from './presence.js'
 import { type ClusterRecord, type Found, recordOf } from './record.js'
 
 export interface Reading extends Found {
-  /** Of the record; 0: there is none. */
+  /** The record's revision, or 0 if there is no record. */
   readonly revision: number
   /** By number, of the members that run. */
   readonly leases: ReadonlyMap<number, number>

@@ -1,12 +1,11 @@
-// Gateway: how pods reach the world. slirp4netns or pasta turns their packets into connections of the host.
+// Connects pods to the outside network. slirp4netns or pasta turns their packets into connections from the host.
 //
-// Its tap device is not in the cluster's namespace, where a pod with `hostNetwork` could change routes or write packets of its own, but in
-// one more between the two. There the kernel drops what is sent to loopback, and routes refuse the host's other addresses and link-local
-// ones, where clouds serve the host's credentials.
+// The tap device is in an intermediate namespace, because a `hostNetwork` pod could change routes or forge packets in the cluster's. There
+// the kernel drops packets to loopback, and routes reject the host's other addresses and link-local ones, where clouds serve credentials.
 //
 //   cluster: tap0 ── veth ── gateway: out0 ── slirp4netns ── host
 //
-// Guarantee: its processes end with this one: each reads a pipe from here.
+// Its processes exit with this one, because each reads a pipe from it.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import * as fs from 'node:fs'

@@ -1,6 +1,5 @@
-// HostListeners: ports of the host that lead to listeners in the cluster's namespace.
-//
-// Guarantee: they are on loopback, whatever is asked for. A slow reader slows the writer down; a half-close is passed on; when one side breaks, the other is reset.
+// Forwards host ports to listeners in the cluster's namespace. The ports are always on loopback. Backpressure and half-closes are passed
+// on, and when one side breaks, the other is reset.
 
 import * as dgram from 'node:dgram'
 import { once } from 'node:events'
@@ -15,9 +14,9 @@ interface Opened {
   close(): void
 }
 
-const connectionsMax = 8192 // Of one port.
+const connectionsMax = 8192 // Per port.
 const backlog = 1024
-const sessionsMax = 4096 // Of all ports.
+const sessionsMax = 4096 // For all ports together.
 const sessionIdleMs = 30_000 // As nf_conntrack_udp_timeout.
 const waitingMax = 16 // Datagrams of a session that has no socket yet.
 

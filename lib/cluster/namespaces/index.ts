@@ -1,5 +1,5 @@
-// namespaces: a cluster with real containers has a user, mount and network namespace of its own. The outer process makes them and keeps
-// the host's network; the inner one is the cluster.
+// Gives a cluster with real containers its own user, mount and network namespaces. The outer process creates them and stays on the host's
+// network; the inner process runs the cluster.
 
 export { joinOuter, tellReady } from './inner.js'
 export { type Janitor, startJanitor } from './janitor.js'

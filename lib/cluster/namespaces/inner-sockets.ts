@@ -1,4 +1,4 @@
-// InnerSockets: sockets in the cluster's network namespace, as the outer process gets them from the inner one.
+// Lets the outer process obtain sockets in the cluster's network namespace from the inner process.
 
 import type { ChildProcess } from 'node:child_process'
 import type * as dgram from 'node:dgram'

@@ -1,9 +1,7 @@
-// Inner: the process in the cluster's namespaces, and what it and the outer one say to each other over Node's channel.
+// The process inside the cluster's namespaces, and its IPC protocol with the outer process. It exits whenever the outer process does.
 //
-// A socket stays in the network namespace in which it was made, whoever holds it. So this process makes the sockets that the relay needs
-// in here and hands them out: no byte of a connection passes its main thread.
-//
-// Guarantee: it ends when the outer process does, however that ends.
+// A socket stays in the network namespace where it was created. So this process creates the relay's sockets and hands them out, and no
+// traffic passes through its main thread.
 
 import { randomBytes } from 'node:crypto'
 import { createSocket } from 'node:dgram'

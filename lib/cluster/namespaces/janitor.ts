@@ -1,7 +1,7 @@
-// Janitor: a shell in the cluster's user namespace that outlives the inner process, and cleans up if that ends without a word.
+// A shell in the cluster's user namespace that outlives the inner process and cleans up if that is killed.
 //
-// Guarantee: however the cluster ends, a temporary directory goes, and one that is kept can be removed by the user (owners.ts). The next
-// cluster on that directory waits for the janitor of the last, by a lock on a file.
+// A temporary directory is always removed, and a permanent one is left removable by the user (owners.ts). A file lock makes the next
+// cluster in that directory wait for the previous janitor.
 
 import { spawn } from 'node:child_process'
 import * as path from 'node:path'

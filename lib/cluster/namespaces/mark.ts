@@ -1,4 +1,4 @@
-// Mark: how the inner process knows that it is one. Every command loads this file, so it imports nothing.
+// Lets the inner process recognize itself. Every command loads this file, so it imports nothing.
 
 /** A variable with the pid of the outer process. Children inherit it, but not Node's channel. */
 export const innerMark = '_kabuki_outer'

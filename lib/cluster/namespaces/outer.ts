@@ -1,4 +1,4 @@
-// Outer: starts the inner process in new namespaces, and stands for it on the host: it passes signals on and relays connections.
+// Starts the inner process in new namespaces, forwards signals to it, and relays its connections.
 
 import type { ChildProcess } from 'node:child_process'
 import type { Server } from 'node:net'

@@ -1,9 +1,9 @@
-// Owners: lets the user remove a data directory in which containers wrote as other users.
+// Lets the user remove a data directory in which containers wrote as other users.
 //
-// To remove a file one needs only its directory. So when a cluster ends, each directory that the user could not empty is given to the user, and
-// a file notes its owner and mode; the next start puts them back. Both run as root of the cluster's user namespace.
+// Removing a file only needs access to its directory. So on shutdown, each directory that the user cannot empty is given to the user, and
+// its owner and mode are saved for the next start. Both steps run as root of the cluster's user namespace.
 //
-// Pods make these directories: names are bytes, kept as Latin 1, and no link is followed. What lies below `depthMax` stays as it is.
+// Pods control these directories, so names are treated as bytes (Latin-1), links are not followed, and nothing below `depthMax` is changed.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'

@@ -1,6 +1,5 @@
-// Relay: the outer process's side of lib/io/network/host-relay.ts. It dials, listens and asks credential helpers on the host for the cluster's threads.
-//
-// Guarantee: whoever does not show the token gets nothing.
+// The outer process's side of lib/io/network/host-relay.ts. It dials, listens and runs credential helpers on the host for the cluster's
+// threads. Every request needs the token.
 
 import { execFile } from 'node:child_process'
 import { timingSafeEqual } from 'node:crypto'

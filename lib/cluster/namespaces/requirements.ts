@@ -1,4 +1,4 @@
-// Requirements: what a system needs for real containers, checked before anything starts. All that it lacks is said in one message.
+// Checks the prerequisites of real containers before anything starts, and reports all missing ones in one message.
 
 import { findTool, runInUserNamespace } from '../../io/namespace/node/index.js'
 

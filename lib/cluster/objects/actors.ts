@@ -1,4 +1,4 @@
-// Actors: the actors of a cluster as API objects. An object is one life: after a restart it has the same name and another uid.
+// Presents a cluster's actors as API objects. A restarted actor keeps its name and gets a new UID.
 
 import { createHash } from 'node:crypto'
 import type { OwnObject } from '../../kubernetes/apiserver/index.js'

@@ -1,4 +1,4 @@
-// Events: what faults leave in the namespace `default`. They wait, in order, while the API is down: it is often the fault that took it.
+// Writes the Events of faults to the `default` namespace. They are queued in order while the API is down.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ownGroup, ownVersion } from '../../kubernetes/names/index.js'
@@ -9,7 +9,7 @@ import type { ClusterActors } from '../cluster-info.js'
 const waitingMax = 256
 const retryMs = 500
 const messageLengthMax = 1_000
-const baseLengthMax = 200 // Of its name.
+const baseLengthMax = 200 // For the prefix of an Event's name.
 
 export class FaultEvents {
   readonly #cluster: ClusterActors

@@ -1,7 +1,5 @@
-// Faults: the faults of a cluster as API objects, with their Events.
-//
-// A fault of a command is listed while it is in force. One that was made as an object stays until it is deleted, as a Job does, so that its
-// maker can read how it ended.
+// Presents a cluster's faults as API objects, with Events. A fault injected by a command is listed while it is active. A fault created as
+// an object stays until it is deleted, like a Job, so that its result can be read.
 
 import { createHash, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,6 +1,5 @@
-// Journal: gives objects that are only ever looked at their resource versions, and keeps their latest changes for watches.
-//
-// Guarantee: the changes since a revision lead from the objects of then to those of now. What came and went between two looks is not in it.
+// Assigns resource versions to objects that are polled, and keeps their latest changes for watches. The changes since a revision always
+// lead to the current state, but an object that appears and disappears between two polls is missed.
 
 import type { OwnChange, OwnObject } from '../../kubernetes/apiserver/index.js'
 

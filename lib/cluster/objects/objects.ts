@@ -1,4 +1,4 @@
-// Objects: answers what apiservers ask about the API group kabuki.dev, whose actors and faults the main thread holds.
+// Serves the API group kabuki.dev to the API servers. The main thread holds its actors and faults.
 
 import { FaultError } from '../../faults/index.js'
 import type { OwnAnswer, OwnObject, OwnRefusal, OwnRequest } from '../../kubernetes/apiserver/index.js'

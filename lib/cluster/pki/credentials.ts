@@ -1,7 +1,5 @@
-// Credentials: what the API shows of itself, whom it believes, and by which key it signs tokens: the cluster's own, and what its user brings.
-//
-// An authority of the cluster's own takes a third of a second to make: who brings all that is needed, and wants no administrator of the
-// cluster's, has none.
+// Chooses the API's serving certificate, trusted client CAs and token signing keys, from the cluster's own and the user's. Creating a CA
+// takes a third of a second, so it is skipped if the user provides everything and needs no administrator.
 
 import * as path from 'node:path'
 import { createSecureContext } from 'node:tls'
@@ -12,7 +10,7 @@ export interface BroughtCredentials {
   readonly server?: { readonly certPem: string; readonly keyPem: string }
   /** Whose certificates say who a client is, besides the cluster's own: --client-ca-file. */
   readonly clientCaPem?: string
-  /** Of the tokens of accounts: --service-account-signing-key-file and --service-account-issuer. The first issues them, and all are believed. */
+  /** From --service-account-signing-key-file and --service-account-issuer. The first issuer signs tokens; all are accepted. */
   readonly tokens?: { readonly signingKeyPem: string; readonly issuers: readonly string[] }
   /** Without one there is no kubeconfig either, and no page. Default: true. */
   readonly hasAdministrator?: boolean

@@ -1,4 +1,4 @@
-// Kubeconfig: the file kubectl reads to find the cluster and to prove who it is.
+// Writes and reads a cluster's kubeconfig.
 
 import { createPrivateKey } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs'

@@ -1,7 +1,7 @@
-// Pki: a certificate authority, the serving certificate of the apiserver, and the administrator's client certificate.
+// Creates a CA, the API server's serving certificate and the administrator's client certificate, in a directory that only its owner can
+// read.
 //
-// Made at the first start, kept in a directory only its owner may read, and reused as long as it is valid and covers the names
-// asked for; what is not is made anew, and so is what an authority that was made anew had signed.
+// They are reused while they are valid and cover the requested names. A new CA also replaces everything that the old one signed.
 
 import { createPublicKey, X509Certificate } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'

@@ -1,14 +1,14 @@
-// Entrance: lets the many nodes of a large cluster start as fast as it takes them in.
+// Starts the nodes of a large cluster no faster than they become ready.
 //
-// Thousands that register at once wait for each other until their requests are too old, and ask again: a slow machine would then only answer what
-// nobody waits for any more. So the next node starts when one is ready. Where nothing gets ready for a while, some start all the same.
+// If thousands registered at once, their requests would time out in the queue, and a slow machine would only serve abandoned requests. So
+// the next node starts when one is ready. If none becomes ready for a while, some start anyway.
 
 import type { SupervisorProtocol } from '../../../actors/roster.js'
 import { type ClusterPlan, clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'
 
-const atOnceMax = 100
+const parallelDeletesMax = 100
 const patienceMs = 10_000
 const tellMs = 10_000
 
@@ -23,7 +23,7 @@ export class Entrance {
 
   constructor(runtime: Runtime, { machines }: ClusterPlan) {
     const nodes = machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet'))
-    const waiting = nodes.length > atOnceMax ? nodes.map(({ name }) => name) : []
+    const waiting = nodes.length > parallelDeletesMax ? nodes.map(({ name }) => name) : []
     this.late = new Set(waiting)
     this.#runtime = runtime
     this.#waiting = waiting.reverse()
@@ -49,7 +49,7 @@ export class Entrance {
   }
 
   #next(): void {
-    while (this.#entering.size < atOnceMax) {
+    while (this.#entering.size < parallelDeletesMax) {
       const machine = this.#waiting.pop()
       if (machine === undefined) return this.close()
       this.#entering.add(machine)

@@ -1,8 +1,7 @@
-// Obstacles: what keeps a cluster from starting, in the words of the component that knows. Pure.
+// Decides, purely, why a cluster cannot start, using the failing component's own message.
 //
-// A component says why it cannot start in one of two ways. It shows `problem` with `fatal`, if it knows that waiting does not help. Or it
-// dies again and again, and the reason of its last death counts: so does a port that refuses, a module that does not load, or a bug.
-// One member of a store, or one of several schedulers, is no obstacle while the others can do without it.
+// A component either reports a `fatal` problem, or crashes repeatedly, and then its last error counts. A failing store member or scheduler
+// is not an obstacle while the others can run without it.
 
 import type { ChildSpec } from '../../plan/index.js'
 import type { Facts } from '../../runtime/actor/index.js'

@@ -1,6 +1,5 @@
-// Readiness: what a cluster lacks before it serves, from what its components show of themselves.
-//
-// A change costs the same for three nodes and for thousands: of the kubelets only the one that changed is looked at.
+// Computes what a starting cluster is still waiting for. Only the kubelet that changed is examined, so an update costs the same with three
+// nodes as with thousands.
 
 import { isOfOtherMember } from '../../kubernetes/names/index.js'
 import type { ChildSpec, ClusterPlan } from '../../plan/index.js'
@@ -12,14 +11,14 @@ interface Need {
   readonly isMet: boolean
 }
 
-const namedMax = 10 // Of more nodes their number is told, as many times.
+const namedMax = 10 // With more nodes, progress is reported as a count, in this many steps.
 
 export class Readiness {
   readonly #factsOf: FactsOf
   readonly #stores: () => readonly string[]
   readonly #control: readonly ChildSpec[]
   readonly #kubelets: readonly string[]
-  readonly #late: Set<string> // Of the kubelets.
+  readonly #late: Set<string> // Kubelets that are not ready yet.
   readonly #told = new Set<string>()
   readonly #loadedBytes = new Map<string, number>()
 

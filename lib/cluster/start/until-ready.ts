@@ -1,4 +1,4 @@
-// untilReady: waits for a cluster to serve, tells its progress, and gives up as soon as it is known that it will not.
+// Waits until a cluster is ready, reports progress, and gives up as soon as the start is known to have failed.
 
 import type { MachinePlan } from '../../plan/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'
