@@ -34,13 +34,13 @@ export async function askApi<T>({ plan, runtime }: ClusterActors, method: Method
     const answer = await runtime.call(address as Ref<ServerProtocol>, attemptMs, 'request', request)
     if (answer.ok) return { status: answer.value.status, body: JSON.parse(new TextDecoder().decode(answer.value.body)) }
   }
-  return { status: 0, body: { message: 'the API does not answer' } as ApiAnswer<T>['body'] }
+  return { status: 0, body: { message: 'the API does not respond' } as ApiAnswer<T>['body'] }
 }
 
 /** Throws unless it succeeded. What is not found counts as done: the Node of a terminated instance is gone already. */
 export function answered<T>({ status, body }: ApiAnswer<T>, otherwise: string): Partial<T> {
   if ((status >= 200 && status < 300) || status === 404) return body
-  throw new Error(`${otherwise}: ${body.message}${status === 0 || status >= 500 ? '; `kabuki status` says what is wrong' : ''}`)
+  throw new Error(`${otherwise}: ${body.message}${status === 0 || status >= 500 ? '; run `kabuki status` to see why' : ''}`)
 }
 
 /** A time as API objects have it. */

@@ -124,7 +124,7 @@ export class Cluster implements ControlledCluster {
   }
 
   get history(): History {
-    if (this.#history === undefined) throw new Error('only a cluster of startCluster keeps a history of its requests')
+    if (this.#history === undefined) throw new Error('only a cluster from startCluster keeps a request history')
     return this.#history
   }
 
@@ -232,7 +232,7 @@ export class Cluster implements ControlledCluster {
 
   /** For a server of its user's, such as a webhook, or for a client. */
   async certify(client?: ClientName): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }> {
-    if (this.#pki === undefined) throw new Error('this cluster has no authority of its own')
+    if (this.#pki === undefined) throw new Error('this cluster has no CA of its own')
     const { certPem: cert, keyPem: key } = client ? certifyClient(this.#pki, client, Date.now()) : certifyServer(this.#pki, Date.now())
     return { cert, key, ca: this.#pki.caPem }
   }

@@ -84,7 +84,7 @@ async function withDirectory<V>(dataDir: string, then: () => Promise<V>): Promis
 
 /** What the system knows it by, whatever path leads to it. */
 function usableDirectory(dataDir: string): string {
-  if (dataDir === '') throw new Error('the data directory has no name: say which with --data-dir, or use --ephemeral')
+  if (dataDir === '') throw new Error('the data directory is an empty string: set it with --data-dir, or use --ephemeral')
   try {
     makeDirectory(path.resolve(dataDir))
     fs.accessSync(dataDir, fs.constants.R_OK | fs.constants.W_OK | fs.constants.X_OK)
@@ -114,7 +114,9 @@ function refuseFull(dataDir: string): void {
   const freeBytes = bavail * bsize
   if (blocks === 0 || freeBytes >= freeBytesMin) return // Some file systems do not say how large they are.
   const [free, least] = [freeBytes, freeBytesMin].map(bytes => `${Math.floor(bytes / 2 ** 20)} MiB`)
-  throw new Error(`the disk of ${dataDir} has ${free} left, and a cluster needs ${least}: make room, or choose another with --data-dir`)
+  throw new Error(
+    `the disk of ${dataDir} has ${free} left, and a cluster needs ${least}: free some space, or choose another with --data-dir`
+  )
 }
 
 async function refuseRunning(dataDir: string): Promise<void> {
@@ -125,7 +127,7 @@ async function refuseRunning(dataDir: string): Promise<void> {
   const pid = (running as { pid?: number }).pid
   throw new Error(
     `a cluster already runs on ${dataDir}${pid === undefined ? '' : ` (pid ${pid})`}: ` +
-      `\`${kabukiCommand('status', dataDir)}\` shows it, \`${kabukiCommand('down', dataDir)}\` ends it, another --data-dir starts a second`
+      `\`${kabukiCommand('status', dataDir)}\` shows it, \`${kabukiCommand('down', dataDir)}\` stops it, and another --data-dir starts a second one`
   )
 }
 

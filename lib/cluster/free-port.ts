@@ -37,7 +37,7 @@ export async function claimPort(port: number, listen: Listen = listenAlone): Pro
     })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EACCES') return undefined
-    throw new Error(`port ${port} is for root only: choose another, from 1024 on`)
+    throw new Error(`port ${port} needs root: choose 1024 or higher`)
   }
   if (await canListen('127.0.0.1', port)) return release
   await release()

@@ -92,7 +92,7 @@ async function claimEtcdPort(port: number, ports: readonly number[]): Promise<Re
   const release = port < 65_536 ? await claimPort(port) : undefined
   if (release !== undefined) return release
   const range = ports.length === 1 ? `port ${port}` : `ports ${ports[0]} to ${ports.at(-1)}`
-  const why = port < 65_536 ? `${port} is taken` : 'the last there is is 65535'
+  const why = port < 65_536 ? `${port} is taken` : 'the highest port is 65535'
   throw new Error(`etcd's API needs ${range} of 127.0.0.1, and ${why}: choose others with --etcd-port`)
 }
 

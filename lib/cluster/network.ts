@@ -24,7 +24,7 @@ export function withServiceRange(stored: StoredCluster, shape: ClusterShape): St
   if (facts.isNew === true) return { ...stored, facts: { ...facts, hasRoutedServices: hasRealPods(shape) || isAdvertised || undefined } }
   if (!isAdvertised || facts.hasRoutedServices === true || shape.serviceCidr !== '') return stored
   throw new Error(
-    'the Services in this data directory have loopback addresses, which other machines cannot reach, and keep them: start it without --advertise-address, or choose another --data-dir'
+    'the Services in this data directory have permanent loopback addresses, which other machines cannot reach: start it without --advertise-address, or choose another --data-dir'
   )
 }
 

@@ -48,11 +48,13 @@ export function shapeOf(options: ClusterOptions): ClusterShape {
     kubernetesVersion: versionToStart(options)
   }
   if (given.etcd === undefined && options.dataDir !== undefined && existsSync(sharedKeysFile(options.dataDir)))
-    throw new Error(`${options.dataDir} is of a member of a cluster in a real etcd: give its --etcd-servers, or choose another --data-dir`)
+    throw new Error(
+      `${options.dataDir} belongs to a member of a cluster on an external etcd: pass its --etcd-servers, or choose another --data-dir`
+    )
   const founded = options.dataDir === undefined || given.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)
   const shape: ClusterShape = { ...given, stores: founded || given.stores, images: withFolders(given.images) }
   if (shape.stores !== given.stores)
-    options.onProgress?.(`this store was founded with --stores ${founded}, which stays: \`kabuki store\` adds and removes members`)
+    options.onProgress?.(`this store was created with --stores ${founded} and keeps its size: \`kabuki store\` adds and removes members`)
   const { refused, idle } = decideGates(shape)
   for (const why of [...refused, ...idle]) throw new Error(why)
   checkSettings(shape, options.credentials?.clientCaPem)
@@ -74,7 +76,7 @@ export async function partsOf(
   const progress = options.onProgress ?? (() => undefined)
   if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
   if (ground.addresses.loopback === 'one')
-    progress('this system has no loopback address but 127.0.0.1: NodePorts are there, and events say where pods and services are')
+    progress('this system has no loopback address but 127.0.0.1: NodePorts listen there, and events show where pods and services are')
   await checkAdvertised(shape, port)
   const read = readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0)
   const { kubernetesVersion: before = defaultVersion, isNew } = read.facts

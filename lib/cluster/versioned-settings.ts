@@ -17,6 +17,6 @@ export function checkSettings(shape: ClusterShape, clientCaPem: string | undefin
   if (certificatesOf(proxies.caPem).some(one => certificatesOf(clientCaPem).includes(one)))
     throw new Error(
       '--requestheader-client-ca-file and --client-ca-file contain overlapping certificates; ' +
-        '--requestheader-allowed-names must be specified, or every client could ask as any user'
+        '--requestheader-allowed-names must be specified, or every client could impersonate any user'
     )
 }

@@ -74,7 +74,7 @@ t.test('ports: whoever comes at once gets one of his own, until he gives it back
   const [one, two] = [await claimPort(first, refusing('EADDRNOTAVAIL')), await claimPort(first, refusing('EADDRNOTAVAIL'))]
   t.strictSame([typeof one, two], ['function', undefined], 'also where there is one loopback address')
   await one?.()
-  await t.rejects(claimPort(443, refusing('EACCES')), /port 443 is for root only: choose another, from 1024 on/)
+  await t.rejects(claimPort(443, refusing('EACCES')), /port 443 needs root: choose 1024 or higher/)
 })
 
 t.test('a cluster that knows its pods by IPv6', async t => {

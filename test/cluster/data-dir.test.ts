@@ -173,7 +173,7 @@ t.test('a directory that cannot be used says what to do', async t => {
       dataDir
     )
   }
-  await t.rejects(claimDataDir(''), { message: /the data directory has no name: say which with --data-dir/ })
+  await t.rejects(claimDataDir(''), { message: /the data directory is an empty string: set it with --data-dir/ })
 })
 
 t.test('a cluster’s facts are kept, and its time never goes back', async t => {

@@ -13,7 +13,7 @@ t.test('reads push out no write', async t => {
   history.add([...many(1, { verb: 'create' }), ...many(50_001, { verb: 'get' }), ...many(1, { verb: 'get', subresource: 'exec' })])
   const sequences = async (options: object) => (await history.read(options)).map(({ sequence }) => sequence)
   t.strictSame(await sequences({}), [1, 50_003])
-  await t.rejects(sequences({ reads: true }), /has forgotten older ones: .* \{ after: 2 \}/)
+  await t.rejects(sequences({ reads: true }), /has dropped older ones: .* \{ after: 2 \}/)
   t.equal((await sequences({ reads: true, after: 2 })).length, 50_001)
   await history.clear()
   history.add(many(1, { verb: 'get' }))

@@ -60,7 +60,7 @@ t.test('what a cluster cannot do without is an obstacle, in the words of who kno
     else t.match(fatal?.text, says, what)
   }
   t.strictSame(after([lost(a), ...dying('root/dashboard')]).warnings, [
-    `${a}: the log is missing; it takes the state of the other members`,
+    `${a}: the log is missing; it copies the state of the other members`,
     'root/dashboard: no luck; the cluster runs without it'
   ])
 })

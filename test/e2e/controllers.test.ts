@@ -73,7 +73,7 @@ t.test('chaos hits it, and it catches up', { skip }, async t => {
 t.test('what is refused says why, and changes nothing', { skip }, async t => {
   const [name, pods, flow] = ["name: 'budgets'", "for: { apiVersion: 'v1', kind: 'Pod' }", '*reconcile() {}']
   const rows: readonly (readonly [string, RegExp])[] = [
-    [`name: 'My own', ${pods}, ${flow}`, /"My own" is no name for a controller/],
+    [`name: 'My own', ${pods}, ${flow}`, /"My own" is not a valid controller name/],
     [`${name}, for: 'Pod', ${flow}`, /mine\.ts: `for` is the kind/],
     [`${name}, ${pods}, watches: [], ${flow}`, /has no field watches/],
     [`${name}, ${pods}`, /needs `\*reconcile/],

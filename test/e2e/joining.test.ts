@@ -176,7 +176,11 @@ t.test('node remove keeps budgets, is bounded, and can be forced', async t => {
   t.equal((await get(`${pods}/bare`)).metadata.deletionTimestamp, undefined)
 
   await client.delete(budget)
-  t.match(await kabuki('remove', 'far', '--timeout', '0s'), { code: 1, stderr: /default\/bare: it is ending/ }, 'no kubelet confirms it')
+  t.match(
+    await kabuki('remove', 'far', '--timeout', '0s'),
+    { code: 1, stderr: /default\/bare: it is terminating/ },
+    'no kubelet confirms it'
+  )
   t.match(await kabuki('remove', 'far', '--timeout', '0s', '--force'), { code: 0, stdout: /^removed far\n.*kubeadm reset/s })
   await t.rejects(get(`${pods}/bare`), /not found/)
   await t.rejects(get('/api/v1/nodes/far'), /not found/)

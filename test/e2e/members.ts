@@ -91,7 +91,7 @@ export async function severalMembers(t: Test, url: string): Promise<void> {
   const first = await site.up('a', ...services, ...encryption(site.path('encryption'), 'a'))
   await first.kubectlOk('create', 'secret', 'generic', 'early', '--from-literal=a=b')
   const token = (await first.kubectlOk('create', 'token', 'default')).trim()
-  await site.refuses(/has not handed over its authority/, 'new', ...services)
+  await site.refuses(/has not exported its keys/, 'new', ...services)
   await first.kabukiOk('member', 'keys', site.path('keys'))
   t.equal(fs.statSync(site.path('keys')).mode & 0o777, 0o600)
   const joining = [...services, '--member-keys', site.path('keys')]
@@ -103,8 +103,8 @@ export async function severalMembers(t: Test, url: string): Promise<void> {
 
   copy(second.dataDir, site.path('copy'))
   await Promise.all([
-    site.refuses(/member 1 on .* runs already, from a copy of this data directory/, 'copy', ...services),
-    site.refuses(/has another authority/, 'stranger', ...services),
+    site.refuses(/member 1 on .* is already running from a copy of this data directory/, 'copy', ...services),
+    site.refuses(/has a different CA/, 'stranger', ...services),
     site.refuses(
       /--service-cluster-ip-range: the cluster has 10.96.0.0\/16, this kabuki 10.97/,
       'range',
@@ -113,11 +113,11 @@ export async function severalMembers(t: Test, url: string): Promise<void> {
       '10.97.0.0/16'
     ),
     site.refuses(/could not read each other's secrets/, 'encrypted', ...joining, ...encryption(site.path('other'), 'b')),
-    site.refuses(/no cluster is kept there/, 'typo', ...joining, '--etcd-prefix', '/typo'),
+    site.refuses(/no cluster is stored there/, 'typo', ...joining, '--etcd-prefix', '/typo'),
     site.refuses(/does not hold the keys of a cluster/, 'no-keys', '--member-keys', first.kubeconfig)
   ])
-  t.match((await second.kabuki('clock', 'advance', '1m')).stderr, /this cluster has 3 members: each goes by the clock of its machine/)
-  t.match((await first.kabuki('member', 'remove', '2')).stderr, /member 2 on .* runs: stop it first/)
+  t.match((await second.kabuki('clock', 'advance', '1m')).stderr, /this cluster has 3 members: each uses its machine's clock/)
+  t.match((await first.kabuki('member', 'remove', '2')).stderr, /member 2 on .* is running: stop it first/)
 
   await Promise.all([first.end(), third.end()])
   await until('the one that is left leads', async () => (await second.status()).leaders.scheduler?.startsWith('m1-control-0/scheduler'))
@@ -154,7 +154,7 @@ export async function oneMember(t: Test, url: string): Promise<void> {
   const first = await site.up('a', '--nodes', '0')
   await first.kubectlOk('create', 'configmap', 'kept')
   await first.kabukiOk('clock', 'advance', '1s')
-  t.match((await first.kabuki('member', 'keys', site.path('keys'))).stderr, /cannot have a second member: its clock was moved/)
+  t.match((await first.kabuki('member', 'keys', site.path('keys'))).stderr, /cannot have a second member: its clock was advanced/)
   t.notOk(fs.existsSync(site.path('keys')))
   await first.end('SIGKILL')
   const second = await site.up('b', '--nodes', '0')
@@ -165,7 +165,7 @@ export async function oneMember(t: Test, url: string): Promise<void> {
   await site.etcd('put', 'cluster', JSON.stringify({ ...record, authority: 'other', isShared: true }))
   await site.etcd('deleterange', 'running/0')
   t.strictSame(await exit(second), { code: 1 })
-  t.match(second.output, /this kabuki has stopped: cluster \S+ has another authority/)
+  t.match(second.output, /this kabuki has stopped: cluster \S+ has a different CA/)
 
   await site.etcd('put', 'cluster', JSON.stringify({ format: 2 }))
   await site.refuses(/has format 2, and this kabuki reads format 1/, 'a')

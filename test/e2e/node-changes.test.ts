@@ -13,7 +13,7 @@ t.test('a cluster without nodes gets one, and reset takes it away', { skip }, as
   const { client } = cluster
   await t.rejects(cluster.nodes.add({ labels: { 'a b': 'c' } }), /no node was added: .*metadata\.labels/)
   await t.rejects(cluster.nodes.add({ capacity: { pods: 251 } }), /addresses for 250 pods/)
-  await t.rejects(cluster.nodes.add({ capacity: { cpu: 'lots' } }), /amounts are written as .*: lots$/)
+  await t.rejects(cluster.nodes.add({ capacity: { cpu: 'lots' } }), /quantities must look like .*: lots$/)
   await t.rejects(cluster.nodes.add({ name: 'big' }), /worker-1 to worker-254/)
   await t.rejects(cluster.nodes.remove('worker-1'), /runs no node "worker-1"/)
   const name = await cluster.nodes.add({ labels: { 'node-role.kubernetes.io/edge': '' }, capacity: { cpu: '2000m' } })

@@ -181,7 +181,7 @@ t.test('startCluster takes programs as an option and by a method', onlyLong, asy
     await own.client.create(pod)
     await own.client.until(pod, (now: any) => now?.status.containerStatuses?.[0].state.terminated?.exitCode === exitCode)
   }
-  await t.rejects(own.images.add('third', ['node server.js']), /give each word by itself/)
+  await t.rejects(own.images.add('third', ['node server.js']), /pass each argument separately/)
   await own.images.remove('first')
   t.match(await own.images.list(), [{ name: 'docker.io/library/second:1' }])
 })

@@ -44,7 +44,7 @@ t.test('a pod reaches another, and itself by its Service', async t => {
 t.test('a fault is in force when its command returns, and says what it spares', async t => {
   await cluster.kabukiOk('chaos', 'cut', 'worker-1', 'worker-2')
   t.match(await answerOf(b), /No route to host|silence/)
-  t.match(await cluster.kabukiOk('chaos', 'slow', 'worker-1', 'worker-2'), /real containers feel this only through a Service/)
+  t.match(await cluster.kabukiOk('chaos', 'slow', 'worker-1', 'worker-2'), /affects real containers only when they dial a Service/)
   await cluster.kabukiOk('chaos', 'heal')
   await answers(b, 'b')
 })

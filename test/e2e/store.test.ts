@@ -48,7 +48,7 @@ t.test('the state of a cluster is saved, running or stopped, and restored as ano
   t.ok(again.revision > last, 'of a stopped cluster everything that was answered is saved')
 
   const refused = await runNode([command, 'store', 'restore', file, '--data-dir', source.dataDir])
-  t.match([refused.code, refused.stderr], [1, /has a cluster already/])
+  t.match([refused.code, refused.stderr], [1, /already holds a cluster/])
   const bytes = readFileSync(file)
   bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] as number) ^ 1
   writeFileSync(broken, bytes)

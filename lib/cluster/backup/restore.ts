@@ -15,8 +15,8 @@ type Mvcc = SnapshotContent['mvcc']
 
 export async function restoreBackup(file: string, dataDir: string, stores: number, onProgress: (text: string) => void) {
   const taken = ['cluster.json', 'disks', 'marks'].find(name => fs.existsSync(path.join(dataDir, name)))
-  if (taken !== undefined) throw new Error(`${dataDir} has a cluster already (${taken}): name a directory that does not exist, or is empty`)
-  if (!fs.statSync(file).isFile()) throw new Error(`${file} is no file that \`kabuki store save\` wrote`)
+  if (taken !== undefined) throw new Error(`${dataDir} already holds a cluster (${taken}): choose a new or empty directory`)
+  if (!fs.statSync(file).isFile()) throw new Error(`${file} is not a backup from \`kabuki store save\``)
   const content = readParts(partsOf(file))
   if (isSnapshotFault(content)) throw new Error(`${file} cannot be restored: ${content.reason}`)
   const { clusterId: from, revision, keys, kubernetesVersion } = factsOf(content)

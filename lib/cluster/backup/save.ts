@@ -85,7 +85,7 @@ async function saveRunning(descriptor: number, { ask, onProgress }: SaveOptions)
     if (bytes.length === 0) throw new Error('the snapshot ends too early')
   }
   const outcome = reader.finish()
-  if (isSnapshotFault(outcome)) throw new Error(`the snapshot is not whole: ${outcome.reason}`)
+  if (isSnapshotFault(outcome)) throw new Error(`the snapshot is incomplete: ${outcome.reason}`)
   return outcome
 }
 
@@ -101,7 +101,7 @@ function saveStopped(descriptor: number, { dataDir, acceptLoss, onProgress }: Sa
   const { content, loss } = stateOfStopped(facts.id, founders, disks())
   if (content === undefined) throw new Error(`nothing can be saved: ${loss}. Put the files back, or restore an earlier backup`)
   if (loss !== undefined && acceptLoss !== true)
-    throw new Error(`${loss}: what was acknowledged may be missing. Put the files back, or save what is left with --accept-loss`)
+    throw new Error(`${loss}: acknowledged writes may be missing. Put the files back, or save what is left with --accept-loss`)
   const member = restoredMember(facts.id, content.header.membership.voters, '', content.mvcc)
   let offset = 0
   for (const piece of member.pieces) offset += fs.writeSync(descriptor, piece, 0, piece.length, offset)

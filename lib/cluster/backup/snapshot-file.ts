@@ -36,7 +36,7 @@ export function* partsOf(file: string): Generator<Uint8Array> {
     if (end === size) return
     const expected = Buffer.alloc(sha256Bytes)
     fs.readSync(descriptor, expected, 0, sha256Bytes, end)
-    if (!hash.digest().equals(expected)) throw new Error(`${file} is not what was saved: its SHA-256 does not fit`)
+    if (!hash.digest().equals(expected)) throw new Error(`${file} is damaged: its SHA-256 checksum does not match`)
   } finally {
     fs.closeSync(descriptor)
   }

@@ -67,11 +67,11 @@ export async function answerControl(cluster: ControlledCluster, { method, params
       cluster.remembered = await remember(cluster)
       return {}
     case 'reset':
-      await cluster.membership?.refuseUnlessAlone('`reset` could not take back what the others hold in their processes')
-      if (cluster.remembered === undefined) throw new Error('nobody said what to go back to')
+      await cluster.membership?.refuseUnlessAlone('`reset` cannot undo the in-memory state of other members')
+      if (cluster.remembered === undefined) throw new Error('there is no remembered state to reset to')
       return { revision: await reset(cluster, cluster.remembered, params as ResetOptions) }
     case 'settle':
-      await cluster.membership?.refuseUnlessAlone('`settled` sees only what this process is about to do')
+      await cluster.membership?.refuseUnlessAlone('`settled` cannot see the pending work of other members')
       return (await import('./settle.js')).settle(cluster, params as SettleParams)
     case 'certify':
       return cluster.certify((params as { readonly client?: ClientName } | undefined)?.client)
@@ -162,7 +162,7 @@ function answerAboutMachines(cluster: ControlledCluster, method: string, params:
     case 'snapshotPart':
       return snapshotPart(cluster, params as SnapshotPartParams)
     default:
-      throw new Error(`this version of kabuki has no ${JSON.stringify(method)}`)
+      throw new Error(`this version of kabuki does not support ${JSON.stringify(method)}`)
   }
 }
 
@@ -174,8 +174,8 @@ async function answerAboutMembers(cluster: ControlledCluster, method: string, pa
 
 async function moveClock(cluster: ControlledCluster, { advanceMs, stepMs, scale }: ClockParams): Promise<unknown> {
   const { runtime } = cluster
-  if (scale !== undefined && !(scale > 0 && scale <= scaleMax)) throw new Error(`a scale lies above 0 and up to ${scaleMax}`)
-  if (stepMs !== undefined && !(stepMs > 0)) throw new Error('a step of the clock takes some time')
+  if (scale !== undefined && !(scale > 0 && scale <= scaleMax)) throw new Error(`the scale must be above 0 and at most ${scaleMax}`)
+  if (stepMs !== undefined && !(stepMs > 0)) throw new Error('the clock step must be greater than 0')
   if ((scale ?? 1) !== 1 || (advanceMs ?? 0) > 0) await cluster.beforeClockMoves()
   if (scale !== undefined) await runtime.setClockScale(scale)
   if (advanceMs !== undefined) await runtime.advanceClock(advanceMs, stepMs)

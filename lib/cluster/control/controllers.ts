@@ -42,11 +42,11 @@ const namesIn = ({ dataDir }: ChangeableCluster): string[] => readAddedControlle
 export async function addController(cluster: ChangeableCluster, asked: NewController): Promise<ControllerChanged> {
   const { name, owns = [], rules = [], module } = asked
   if (!namePattern.test(name) || name === 'manager')
-    throw new Error(`${JSON.stringify(name)} is no name for a controller: take up to 40 of a-z, 0-9 and -, and not "manager"`)
+    throw new Error(`${JSON.stringify(name)} is not a valid controller name: use up to 40 of a-z, 0-9 and -, and not "manager"`)
   const names = namesIn(cluster)
   const isReplaced = names.includes(name)
   if (!isReplaced && names.length >= controllersMax)
-    throw new Error(`a cluster takes ${controllersMax} controllers at most: \`kabuki controller remove NAME\` removes one`)
+    throw new Error(`a cluster can have at most ${controllersMax} controllers: \`kabuki controller remove NAME\` removes one`)
   // They elect no leader.
   if (
     !isReplaced &&
@@ -78,17 +78,17 @@ export async function removeController(cluster: ChangeableCluster, { name }: { r
   await Promise.all([endMachine(cluster, machine, reason), cluster.runtime.killThread(`${machine}/reconciler`, reason)])
   removeAddedController(cluster.dataDir, name)
   cluster.plan = cluster.replan(cluster.nodeChanges)
-  const left = `${name} was removed, but its rights are left for \`kubectl delete clusterrolebinding,clusterrole ${userOf(name)}\``
+  const left = `${name} was removed, but its RBAC objects remain: run \`kubectl delete clusterrolebinding,clusterrole ${userOf(name)}\``
   for (const plural of ['clusterrolebindings', 'clusterroles']) {
     const deleted = await askApi(cluster, 'DELETE', `/apis/${rbac}/v1/${plural}/${userOf(name)}`)
     if (deleted.status !== 404) answered(deleted, left)
   }
-  return { name, done: `removed ${name}; the objects that it made stay` }
+  return { name, done: `removed ${name}; the objects that it created remain` }
 }
 
 async function resourceOf(cluster: ChangeableCluster, { apiVersion, kind }: Controller['for']): Promise<Resource> {
   const [, group = '', version] = /^(?:([\w.-]+)\/)?(\w+)$/.exec(apiVersion) ?? []
-  if (version === undefined) throw new Error(`${JSON.stringify(apiVersion)} is no apiVersion, such as v1 or apps/v1`)
+  if (version === undefined) throw new Error(`${JSON.stringify(apiVersion)} is not an apiVersion such as v1 or apps/v1`)
   const served = await askApi<Served>(cluster, 'GET', `/${group === '' ? 'api' : 'apis'}/${apiVersion}`)
   const { resources = [] } = served.status === 404 ? {} : answered(served, 'no controller was added')
   const found = resources.find(one => one.kind === kind && one.verbs.includes('watch'))
@@ -119,12 +119,10 @@ async function begin(cluster: ChangeableCluster, machine: MachinePlan): Promise<
     const synced = await runtime.call(address, askMs, 'synced')
     if (synced.ok && synced.value) return
   }
-  throw new Error(
-    `${machine.name} was added, but has not listed its kinds after ${syncMsMax / 1000} s: \`kabuki status\` says what is wrong`
-  )
+  throw new Error(`${machine.name} was added, but has not listed its kinds after ${syncMsMax / 1000} s: run \`kabuki status\` to see why`)
 }
 
 function answered<T>({ status, body }: ApiAnswer<T>, otherwise: string): Partial<T> {
   if (status >= 200 && status < 300) return body
-  throw new Error(`${otherwise}: ${body.message}${status === 0 || status >= 500 ? '; `kabuki status` says what is wrong' : ''}`)
+  throw new Error(`${otherwise}: ${body.message}${status === 0 || status >= 500 ? '; run `kabuki status` to see why' : ''}`)
 }

@@ -64,7 +64,7 @@ export async function drainNode(cluster: ClusterActors, { name, force, isLast }:
     pods = await listPods() // One may have come meanwhile.
   }
   const isReady = node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
-  const ending = isReady ? 'it is ending' : 'the node is not Ready, and cannot say that it has ended'
+  const ending = isReady ? 'it is terminating' : 'the node is not Ready, and cannot confirm that it has stopped'
   const staying = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
   const refusals = new Map(await Promise.all(staying.map(async pod => [pod, await evict(cluster, pod)] as const)))
   const evicted = [...refusals.values()].filter(why => why === undefined).length

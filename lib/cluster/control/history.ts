@@ -68,7 +68,7 @@ export class History {
     const forgotten = Math.max(...kept.map(latest => latest.forgotten))
     if (after < forgotten)
       throw new Error(
-        `the history keeps the latest ${entriesMax} writes and as many reads, and has forgotten older ones: call reset() before each test, or ask for the rest with { after: ${forgotten} }`
+        `the history keeps the latest ${entriesMax} writes and as many reads, and has dropped older ones: call reset() before each test, or ask for the rest with { after: ${forgotten} }`
       )
     const entries = kept.flatMap(latest => latest.after(after)).filter(entry => isOf(whose, entry))
     return reads ? entries.sort((a, b) => a.sequence - b.sequence) : entries
@@ -85,7 +85,7 @@ export class History {
   async open(whose: Whose): Promise<OpenRequest[]> {
     const answers = await this.#askServers(openTimeoutMs)
     if (answers.some(answer => !answer.ok && answer.error.code === 'timeout'))
-      throw new Error('an apiserver does not say which requests are open: is it paused?')
+      throw new Error('an apiserver does not report its open requests: is it paused?')
     return answers.flatMap(answer => (answer.ok ? answer.value.requests : [])).filter(request => isOf(whose, request))
   }
 

@@ -45,7 +45,7 @@ export async function addProgram(
   const images = readAddedImages(cluster.dataDir)
   const replaced = Object.hasOwn(images, name)
   if (!replaced && Object.keys(images).length >= programsMax)
-    throw new Error(`a cluster has ${programsMax} programs at most: \`kabuki image remove\` removes one`)
+    throw new Error(`a cluster can have at most ${programsMax} programs: \`kabuki image remove\` removes one`)
   await keep(cluster, { ...images, [name]: programOf(asked) })
   return { name, replaced }
 }
@@ -68,29 +68,30 @@ async function keep(cluster: ChangeableCluster, images: AddedImages): Promise<vo
 function fullName(name: string): string {
   const reference = typeof name === 'string' ? parseImage(name) : undefined
   if (reference === undefined || reference.digest !== '')
-    throw new Error(`${JSON.stringify(name)} is no name for an image: take one in lower case, with a tag or without, such as myapp:1`)
+    throw new Error(`${JSON.stringify(name)} is not a valid image name: use lower case and an optional tag, such as myapp:1`)
   return formatImage(reference)
 }
 
 function programOf({ command, cwd = '', env = {}, allowArgs, trustPods }: NamedProgram): ProgramImage {
   const isText = (word: unknown): boolean => typeof word === 'string' && !word.includes('\0')
   if (!Array.isArray(command) || command.length === 0 || !command.every(isText))
-    throw new Error("the command of an image is a list of words, such as ['node', 'server.js']")
+    throw new Error("the command of an image must be a list of strings, such as ['node', 'server.js']")
   for (const [name, value] of Object.entries(env))
     if (!/^[^=\s\0]+$/.test(name) || !isText(value))
-      throw new Error(`the variable ${JSON.stringify(name)} needs a name without spaces, and a text`)
-  if (!path.isAbsolute(cwd) || statSync(cwd, { throwIfNoEntry: false })?.isDirectory() !== true) throw new Error(`${cwd} is no directory`)
+      throw new Error(`the variable ${JSON.stringify(name)} needs a name without spaces and a string value`)
+  if (!path.isAbsolute(cwd) || statSync(cwd, { throwIfNoEntry: false })?.isDirectory() !== true)
+    throw new Error(`${cwd} is not a directory`)
   const [first = ''] = command
   if (executable(first, env.PATH ?? '', cwd) === undefined) throw new Error(`${JSON.stringify(first)} ${whyNoProgram(first, cwd)}`)
   return { command, cwd, env, allowArgs: allowArgs === true, trustPods: trustPods === true }
 }
 
 function whyNoProgram(word: string, cwd: string): string {
-  if (/^\w+=/.test(word)) return `is no program: give variables by --env ${word}`
-  if (/\s/.test(word)) return 'is no program: give each word by itself, or put `sh -c` before it'
+  if (/^\w+=/.test(word)) return `is not a program: set variables with --env ${word}`
+  if (/\s/.test(word)) return 'is not a program: pass each argument separately, or put `sh -c` before it'
   if (statSync(path.resolve(cwd, word), { throwIfNoEntry: false })?.isFile() !== true)
     return word.includes('/') ? `does not exist in ${cwd}` : 'is not on PATH'
   return word.includes('/')
-    ? 'may not be run: name its interpreter first, or `chmod +x` it'
-    : `is not on PATH: name its interpreter first, or say ./${word}`
+    ? 'is not executable: name its interpreter first, or `chmod +x` it'
+    : `is not on PATH: name its interpreter first, or use ./${word}`
 }

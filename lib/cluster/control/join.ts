@@ -63,7 +63,7 @@ const infoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info'
 const mapsPath = '/api/v1/namespaces/kube-system/configmaps'
 const proxyPath = '/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy'
 const dnsPath = '/api/v1/namespaces/kube-system/services/kube-dns'
-const failed = 'no token was made'
+const failed = 'no token was created'
 const signTimeoutMs = 10_000
 const taintTimeoutMs = 60_000
 const lookEveryMs = 100
@@ -72,7 +72,7 @@ const randomText = customAlphabet('0123456789abcdefghijklmnopqrstuvwxyz')
 export async function joinCommand(cluster: ClusterInfo, { ttlMs, imageRepository }: JoinParams): Promise<JoinCommand> {
   if (cluster.advertisedUrl === undefined)
     throw new Error(
-      'no other machine reaches this cluster: start one with `kabuki up --advertise-address ADDRESS`, an address of this machine that the node reaches, and a new --data-dir'
+      'other machines cannot reach this cluster: start one with `kabuki up --advertise-address ADDRESS` and a new --data-dir, where ADDRESS is an address of this machine that the node can reach'
     )
   const { server, hash } = await publish(cluster, cluster.advertisedUrl)
   const { image, warnings } = await prepare(cluster, server, imageRepository)
@@ -87,7 +87,7 @@ export async function joinCommand(cluster: ClusterInfo, { ttlMs, imageRepository
     async () => (await read<ConfigMap>(cluster, infoPath))?.data?.[`jws-kubeconfig-${id}`] !== undefined
   )
   if (!isSigned)
-    warnings.push('nobody has signed cluster-info with the token, and kubeadm waits for that: is the controller bootstrap-signer running?')
+    warnings.push('cluster-info is not signed with the token, so kubeadm will wait: is the controller bootstrap-signer running?')
   if (cluster.shape.settings.authentication?.anonymity?.isAllowed === false)
     warnings.push('anonymous requests are off, so kubeadm cannot read cluster-info: give it a --discovery-file instead of the hash')
   if ((await read(cluster, dnsPath)) === undefined)
@@ -103,9 +103,7 @@ async function publish(cluster: ClusterInfo, own: string): Promise<{ readonly se
   const [, server = ''] = /\bserver"?: *"?([^\s",]+)/.exec(found) ?? []
   const [, authority] = /certificate-authority-data"?: *"?([^\s",]+)/.exec(found) ?? []
   if (!URL.canParse(server) || authority === undefined)
-    throw new Error(
-      `${failed}: the ConfigMap kube-public/cluster-info names no server and authority. Delete it, and start the cluster again`
-    )
+    throw new Error(`${failed}: the ConfigMap kube-public/cluster-info has no server and CA. Delete it, and start the cluster again`)
   const metadata = { name: 'cluster-info', namespace: 'kube-public' }
   const named = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { kubeconfig: found.replace(server, own) } }
   const isOwn = server === own || (await apply(cluster, named, 'kube-apiserver'))
@@ -133,7 +131,7 @@ async function prepare(cluster: ClusterInfo, server: string, asked: string | und
   const image = (await read<DaemonSet>(cluster, proxyPath))?.spec?.template.spec.containers[0]?.image
   const warnings = [
     ...(isApplied || facts.imageRepository === kept ? [] : ['kubeadm-config was edited, and keeps its imageRepository: edit that too']),
-    ...(hasProxy ? [] : ['the DaemonSet kube-proxy was deleted, and stays so: something else has to serve Services on the node'])
+    ...(hasProxy ? [] : ['the DaemonSet kube-proxy was deleted and is not restored: the node needs another Service proxy'])
   ]
   return { image, warnings }
 }
@@ -141,7 +139,7 @@ async function prepare(cluster: ClusterInfo, server: string, asked: string | und
 async function servicesOf(cluster: ClusterInfo): Promise<Pick<JoinFacts, 'serviceRange' | 'clusterDns'>> {
   const found = await read<{ spec: { cidrs: string[] } }>(cluster, '/apis/networking.k8s.io/v1/servicecidrs/kubernetes')
   const serviceRange = found?.spec?.cidrs[0]
-  if (serviceRange === undefined) throw new Error(`${failed}: the ServiceCIDR kubernetes is missing. A restart of the cluster makes it`)
+  if (serviceRange === undefined) throw new Error(`${failed}: the ServiceCIDR kubernetes is missing. Restart the cluster to create it`)
   return { serviceRange, clusterDns: formatIp(ipAt(parseIpRange(serviceRange) as IpRange, clusterDnsIndex)) }
 }
 
@@ -154,7 +152,7 @@ async function taintStandIns(cluster: ClusterInfo): Promise<number> {
     nodes = (await read<Nodes>(cluster, `/api/v1/nodes?labelSelector=${standInLabel}%3Dtrue`))?.items ?? []
     return isOff || nodes.every(({ metadata }) => metadata.annotations?.[standInTainted] !== undefined)
   })
-  if (!isDone) throw new Error(`${failed}: not all of kabuki's own nodes have their taint yet. Does a webhook or policy refuse it?`)
+  if (!isDone) throw new Error(`${failed}: not all of kabuki's own nodes have their taint yet. Does a webhook or policy reject it?`)
   return nodes.filter(({ spec }) => spec.taints?.some(({ key }) => key === standInLabel)).length
 }
 

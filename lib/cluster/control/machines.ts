@@ -65,7 +65,7 @@ async function begin(cluster: ChangeableCluster, machine: MachinePlan): Promise<
   const untilMs = performance.now() + readyMsMax
   while (runtime.facts.of(`${machine.name}/kubelet`)?.ready !== true) {
     if (cluster.isStopping || performance.now() > untilMs)
-      throw new Error(`${machine.name} was added, but is not ready after ${readyMsMax / 1000} s: \`kabuki status\` says what is wrong`)
+      throw new Error(`${machine.name} was added, but is not ready after ${readyMsMax / 1000} s: run \`kabuki status\` to see why`)
     await sleep(lookMs)
   }
   // Not earlier: its supervisor would not be there to hear it.

@@ -17,11 +17,11 @@ const parallelDeletesMax = 16
 
 export function membershipOf({ membership }: ClusterInfo): Membership {
   if (membership !== undefined) return membership
-  throw new Error('only a cluster that is kept in a real etcd has members: start one with `kabuki up --etcd-servers`')
+  throw new Error('only a cluster on an external etcd has members: start one with `kabuki up --etcd-servers`')
 }
 
 export async function removeMember(cluster: ClusterInfo, { number }: { readonly number: number }): Promise<MemberRemoved> {
-  const again = `member ${number} cannot start any more, but some of its nodes are left for another \`kabuki member remove ${number}\``
+  const again = `member ${number} cannot start any more, but some of its nodes remain: run \`kabuki member remove ${number}\` again`
   let nodes = 0
   await membershipOf(cluster).remove(number, async () => {
     const { items = [] } = answered(await askApi<Listed>(cluster, 'GET', '/api/v1/nodes'), again)

@@ -75,7 +75,7 @@ export async function removeNode(cluster: ChangeableCluster, { name }: { readonl
   const path = `${nodesPath}/${name}`
   answered(await askApi(cluster, 'PATCH', path, { spec: { unschedulable: true } }), `${name} was not removed`)
   await changeMachines(cluster, withoutNode(shape, nodeChanges, name))
-  answered(await askApi(cluster, 'DELETE', path), `${name} is gone, but its Node is left for \`kubectl delete node ${name}\``)
+  answered(await askApi(cluster, 'DELETE', path), `${name} has stopped, but its Node remains: run \`kubectl delete node ${name}\``)
   const count = await deletePods(cluster, name)
   return { name, done: `removed ${name}${count === 0 ? '' : `, and deleted its ${count === 1 ? 'pod' : `${count} pods`}`}` }
 }
@@ -91,9 +91,9 @@ async function nameFor(cluster: ChangeableCluster, asked: string | undefined): P
   const { shape, member } = cluster
   const max = nodesMax[shape.runtime]
   if (asked !== undefined && !(workerIndex(String(asked)) < max && memberOf(asked) === member))
-    throw new Error(`${JSON.stringify(asked)} cannot be a node's name: they are ${worker(0, member)} to ${worker(max - 1, member)}`)
+    throw new Error(`${JSON.stringify(asked)} is not a valid node name: use ${worker(0, member)} to ${worker(max - 1, member)}`)
   const running = runningNodes(cluster)
-  if (asked !== undefined && running.includes(asked)) throw new Error(`${asked} is a node already`)
+  if (asked !== undefined && running.includes(asked)) throw new Error(`${asked} already exists`)
   if (asked !== undefined) return asked
   const { items = [] } = answered(await askApi<Listed>(cluster, 'GET', nodesPath), 'no node was added')
   const name = nextNodeName(shape, [...running, ...items.map(({ metadata }) => metadata.name)], member)
@@ -121,7 +121,7 @@ async function checked(
     node
   )
   if (tried.body.message?.includes('quantities must match') === true)
-    throw new Error(`amounts are written as 2, 500m or 4Gi, and not all of these are: ${Object.values(capacity).join(', ')}`)
+    throw new Error(`quantities must look like 2, 500m or 4Gi, but got: ${Object.values(capacity).join(', ')}`)
   if (tried.status === 409) throw new Error(`there is a Node ${name} without a machine: \`kubectl delete node ${name}\` first`)
   const amounts = answered(tried, 'no node was added').status?.capacity ?? {}
   if (runtime !== 'simulated' && amounts.pods !== undefined && !(Number(amounts.pods) <= podsMax))

@@ -29,7 +29,7 @@ export interface Opened {
 
 /** Once it is served. */
 export async function openPage({ runtime, pageUrl }: ClusterInfo): Promise<Opened> {
-  if (pageUrl === undefined) throw new Error('this cluster has no page: `kabuki up` serves one')
+  if (pageUrl === undefined) throw new Error('this cluster has no dashboard: `kabuki up` serves one')
   for (const untilMs = performance.now() + startTimeoutMs; performance.now() < untilMs; await sleep(startRetryMs)) {
     await runtime.call(rootSupervisor as Ref<SupervisorProtocol>, tellTimeoutMs, 'need', { address: dashboard })
     const ticket = nanoid(tokenLength)
@@ -39,7 +39,7 @@ export async function openPage({ runtime, pageUrl }: ClusterInfo): Promise<Opene
     )
       return { page: pageUrl, ticket: new URL(`/${ticket}/`, pageUrl).href }
   }
-  throw new Error(`the page is not served after ${startTimeoutMs / 1000} s: \`kabuki status --all\` says what became of ${dashboard}`)
+  throw new Error(`the dashboard has not started after ${startTimeoutMs / 1000} s: \`kabuki status --all\` shows the state of ${dashboard}`)
 }
 
 export interface LoggedAction {

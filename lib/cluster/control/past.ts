@@ -47,7 +47,7 @@ const everyKey = { key: '\0', end: '\0' }
 const decoder = new TextDecoder()
 
 export async function pastOf(cluster: ClusterInfo, remembered: Remembered | undefined, { after }: PastParams): Promise<PastReply> {
-  if (remembered === undefined) throw new Error('nobody said since when')
+  if (remembered === undefined) throw new Error('there is no remembered state to start from')
   if (after === undefined) {
     const changes = [...remembered.values].map(([key, value]) => ({ key, revision: remembered.revision, value }))
     return revealed(cluster, { revision: remembered.since, more: true, changes })
@@ -58,7 +58,7 @@ export async function pastOf(cluster: ClusterInfo, remembered: Remembered | unde
     if (typeof read !== 'string') return revealed(cluster, read)
     failure = `${store}: ${read}`
   }
-  throw new Error(`what happened cannot be read: ${failure}`)
+  throw new Error(`the store's history cannot be read: ${failure}`)
 }
 
 /** Up to what was acknowledged before this was asked, or as much as fits; or why not. */
@@ -76,7 +76,7 @@ function* changesAfter(store: StoreRef, after: number): Flow<Changes | string> {
     if (batch.kind === 'failed') return batch.error.code === 'compacted' ? forgotten : batch.error.detail
     if (batch.kind !== 'items') {
       opened.value.close()
-      return 'it says nothing'
+      return 'it does not respond'
     }
     for (const { events, revision: upTo } of batch.items) {
       for (const event of events) {
@@ -92,7 +92,7 @@ function* changesAfter(store: StoreRef, after: number): Flow<Changes | string> {
   return { revision, more: revision < newest.value.revision, changes }
 }
 
-const forgotten = 'it has forgotten what happened since the start: call reset() before each test, and check() after it'
+const forgotten = 'the history since the start was compacted: call reset() before each test, and check() after it'
 
 function changeOf({ type, kv: { key, modRevision: revision, value } }: StoreEvent): Change | undefined {
   if (!key.startsWith(root)) return undefined
@@ -109,10 +109,10 @@ async function revealed({ runtime, member }: ClusterInfo, { changes, ...reply }:
   if (encrypted.length > 0) {
     const asked = encrypted.map(({ key, value }) => ({ key, value: value as Uint8Array }))
     const answer = await runtime.call(`${control(0, member)}/apiserver` as Ref<ServerProtocol>, askMs, 'reveal', asked)
-    if (!answer.ok) throw new Error(`what is encrypted cannot be judged: ${answer.error.detail}`)
+    if (!answer.ok) throw new Error(`encrypted objects cannot be checked: ${answer.error.detail}`)
     for (const [index, change] of encrypted.entries()) {
       const value = answer.value[index]
-      if (value === undefined || value === null) throw new Error(`${change.key} cannot be decrypted: what became of it cannot be judged`)
+      if (value === undefined || value === null) throw new Error(`${change.key} cannot be decrypted, so it cannot be checked`)
       values.set(change, value)
     }
   }

@@ -24,5 +24,5 @@ export async function probeService(
     const answer = await runtime.call(proxyOf(node), 2 * probeTimeoutMs, 'callService', call)
     if (answer.ok) return { isAnswered: answer.value.why === '', why: answer.value.why }
   }
-  return { isAnswered: false, why: 'no node runs that could call it' }
+  return { isAnswered: false, why: 'no running node can call it' }
 }

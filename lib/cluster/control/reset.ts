@@ -171,7 +171,7 @@ function changesBack({ revision, values, restored }: Remembered, now: readonly P
 /** Each of these may be asked twice. So it asks the members in turn while one is down, or they elect a leader. */
 async function inStore<T>(cluster: ResettableCluster, type: 'range' | 'txn' | 'compact', body: object): Promise<T> {
   const stores = storesOf(cluster)
-  if (stores.length === 0) throw new Error('this cluster has no store of its own: it cannot be taken back')
+  if (stores.length === 0) throw new Error('this cluster has no store of its own: it cannot be reset')
   for (let tries = 0, untilMs = performance.now() + askMs; ; await sleep(retryMs)) {
     const store = stores[tries++ % stores.length] as string as StoreRef
     const answer = await cluster.runtime.call(store, askMs, type, body as never)

@@ -140,7 +140,7 @@ class Settler {
     const starting = this.#realNodes().find(node => Number(runtime.facts.of(`${node}/runc`)?.working) > 0)
     if (starting !== undefined) return this.#work(`${starting} pulls images, or starts or stops containers`)
     const { isMoving, waits, delay } = await (isExact ? survey : glance)(runtime.where)
-    if (isMoving) return { busy: ['messages are under way between components'] }
+    if (isMoving) return { busy: ['messages are in flight between components'] }
     if (delay?.isSkippable === true && delay.inMs <= 0) {
       await runtime.skipDelays(0)
       return this.#work('a controller starts')
@@ -163,7 +163,7 @@ class Settler {
     const addresses = new Set(waits.filter(isWork).map(({ address }) => address))
     this.#retriesSinceMs = addresses.size === 0 ? undefined : (this.#retriesSinceMs ?? performance.now())
     const isInVain = this.#retriesSinceMs !== undefined && performance.now() - this.#retriesSinceMs > retriesMs
-    return isInVain ? [] : [...addresses].map(address => `${address} is at work`)
+    return isInVain ? [] : [...addresses].map(address => `${address} is busy`)
   }
 
   /** A look wakes every thread, and counting their turns none: so it waits for a moment without any. */

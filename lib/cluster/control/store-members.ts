@@ -29,7 +29,7 @@ const retryMs = 50
 const machinesMax = 100
 const hints: Readonly<Record<string, string>> = {
   'member not found': '; `kabuki store members` lists them',
-  'too many learners': '; promote or remove the one there is'
+  'too many learners': '; promote or remove the existing one'
 }
 
 export async function changeMembers(cluster: ClusterActors, params: MembersParams): Promise<StoreMembers> {

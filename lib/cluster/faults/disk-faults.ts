@@ -15,6 +15,6 @@ export async function imposeDisks(runtime: Runtime, disks: Conditions['disks']):
 }
 
 export function corrupt({ dataDir }: Runtime, member: string): string {
-  if (!corruptDisk(dataDir, member)) throw new Error(`${member} has no log yet that could be damaged: try again when it has joined`)
+  if (!corruptDisk(dataDir, member)) throw new Error(`${member} has no log to corrupt yet: try again when it has joined`)
   return `corrupted the log of ${member}`
 }

@@ -26,8 +26,8 @@ import { ClusterHost } from './host.js'
 const lookMs = 20
 /** The kernel's rules can only drop a packet. */
 const sparingActions = ['slow', 'duplicate', 'reorder']
-const spared = "real containers feel this only through a Service's address, not where they dial a pod's: `lose` and `cut` hit both"
-const thisKabukiOnly = 'it holds only at the API of this kabuki: tell the other members too, or clients get past it there'
+const spared = "this affects real containers only when they dial a Service, not a pod's address: `lose` and `cut` hit both"
+const thisKabukiOnly = "this applies only to this member's API: run it on the other members too, or clients can bypass it"
 
 export class FaultDriver {
   readonly injector: Injector

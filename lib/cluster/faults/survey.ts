@@ -145,6 +145,6 @@ export class Survey {
       })
       if (answer.ok && answer.value.status === 200) return (JSON.parse(decoder.decode(answer.value.body)) as { items: unknown[] }).items
     }
-    return 'no apiserver lists them: `kabuki status` says what is wrong'
+    return 'no apiserver lists them: run `kabuki status` to see why'
   }
 }

@@ -102,7 +102,7 @@ export class EtcdClient {
         try {
           resolve({ ok: true, value: this.#codec.decode<T & object>(names.response, answer as Uint8Array) })
         } catch (fault) {
-          resolve({ ok: false, error: doubt('INTERNAL', `what etcd answered cannot be read: ${String(fault)}`) })
+          resolve({ ok: false, error: doubt('INTERNAL', `etcd's response cannot be read: ${String(fault)}`) })
         }
       })
     )

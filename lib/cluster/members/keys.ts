@@ -37,7 +37,7 @@ export function readKeys(file: string): MemberKeys {
   }
   if (validFromMs > Date.now())
     throw new Error(
-      `the authority in ${file} is valid from ${new Date(validFromMs).toISOString()}, which this machine's clock has not reached: set the clock`
+      `the CA in ${file} is valid from ${new Date(validFromMs).toISOString()}, which this machine's clock has not reached: set the clock`
     )
   return keys
 }

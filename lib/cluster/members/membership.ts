@@ -43,7 +43,7 @@ export class Membership {
     const handed = memberKeys === undefined ? undefined : readKeys(memberKeys)
     const own = dataDir === undefined ? '' : authorityIn(dataDir)
     if (handed !== undefined && own !== '' && own !== keyDigest(handed.authority.certPem))
-      throw new Error(`${dataDir} holds a cluster with another authority than ${memberKeys}: choose a new --data-dir`)
+      throw new Error(`${dataDir} holds a cluster with a different CA than ${memberKeys}: choose a new --data-dir`)
     const keys = handed ?? (dataDir === undefined ? undefined : keptKeys(dataDir))
     const encryption = shape.settings.encryption ?? keys?.encryption
     this.shape = encryption === undefined ? shape : { ...shape, settings: { ...shape.settings, encryption } }
@@ -134,7 +134,7 @@ export class Membership {
   async handOver(): Promise<MemberKeys> {
     const { credentials, cluster } = this.#entered as { credentials: Credentials; cluster: string }
     const { pki, signingKeyPem } = credentials
-    if (pki === undefined) throw new Error('this cluster has no authority of its own')
+    if (pki === undefined) throw new Error('this cluster has no CA of its own')
     const keys = { format: recordFormat, cluster, authority: pki.authority, frontProxyAuthority: pki.frontProxyAuthority, signingKeyPem }
     await this.#change(({ record }) => {
       const { aloneBecause } = candidateOf(this.#start)
@@ -155,7 +155,7 @@ export class Membership {
       const member = record.members.find(one => one.number === number)
       if (member === undefined) throw new Error(`there is no member ${number}: \`kabuki member list\` lists them`)
       const lease = leases.get(number)
-      if (lease !== undefined && (await this.#register.isHeld(lease))) throw new Error(`${titleOf(member)} runs: stop it first`)
+      if (lease !== undefined && (await this.#register.isHeld(lease))) throw new Error(`${titleOf(member)} is running: stop it first`)
       return { ...record, members: record.members.map(one => (one === member ? { ...one, isRemoved: true } : one)) }
     })
     await clean()
@@ -175,7 +175,7 @@ export class Membership {
     // Nobody joins a cluster whose keys were never handed over, so its clock moves while etcd is down, too.
     if (this.keys !== undefined && this.#start.facts?.isClockMoved !== true)
       await this.#change(reading => {
-        this.#checkAlone(reading, 'each goes by the clock of its machine, which kabuki does not move or scale')
+        this.#checkAlone(reading, "each uses its machine's clock, which kabuki does not advance or scale")
         return { ...reading.record, aloneBecause: clockWasMoved }
       })
     this.#note({ isClockMoved: true })
@@ -211,7 +211,7 @@ export class Membership {
     const running = new Set([...leases].flatMap(([number, lease]) => (lease === this.#lease ? [] : [number])))
     const admitted = admit({ record, running }, candidate)
     if (typeof admitted !== 'string' || typeof admit({ record, running: new Set() }, candidate) === 'string') return admitted
-    tell?.(`waiting up to ${leaseSeconds} s to see whether the kabuki that etcd knows still runs`)
+    tell?.(`waiting up to ${leaseSeconds} s to see whether the member recorded in etcd is still running`)
     const watched = [...running].map(async number => {
       if (!(await this.#register.isHeld(leases.get(number) as number, this.#ending.signal))) running.delete(number)
     })
@@ -235,7 +235,7 @@ export class Membership {
     if (record?.id !== cluster || leases.get(this.number) === this.#lease) return undefined
     const admitted = await this.#judged(reading)
     if (typeof admitted === 'string') return admitted
-    if (admitted.number !== this.number) return `its number, ${this.number}, was given to another`
+    if (admitted.number !== this.number) return `its number, ${this.number}, was given to another member`
     if (!this.#ending.signal.aborted) await this.#present(reading, admitted, presence)
     return undefined
   }

@@ -69,7 +69,7 @@ export interface Admitted {
   readonly number: number
 }
 
-export const clockWasMoved = 'its clock was moved or scaled, and members go by the clocks of their machines'
+export const clockWasMoved = "its clock was advanced or scaled, but members must use their machines' clocks"
 /** One of the fixed settings. The value '' means loopback addresses. */
 export const servicesSetting = '--service-cluster-ip-range'
 const elsewhere = 'correct --etcd-servers and --etcd-prefix, or choose another --data-dir'
@@ -81,24 +81,24 @@ export function admit({ record, running }: Found, candidate: Candidate): Admitte
   if (record === undefined)
     return keysOf === undefined
       ? alone(memberOf ?? candidate.member.id, candidate)
-      : `no cluster is kept there, but the keys are those of cluster ${keysOf}: ${elsewhere}`
+      : `no cluster is stored there, but the keys belong to cluster ${keysOf}: ${elsewhere}`
   const known = keysOf ?? (authority === record.authority ? undefined : memberOf)
   if (known !== undefined && known !== record.id)
-    return `cluster ${record.id} is kept there, but the ${keysOf === undefined ? 'data directory belongs' : 'keys belong'} to cluster ${known}: ${elsewhere}`
+    return `cluster ${record.id} is stored there, but the ${keysOf === undefined ? 'data directory belongs' : 'keys belong'} to cluster ${known}: ${elsewhere}`
   const own = record.members.find(({ id }) => id === candidate.member.id)
   if (own !== undefined && running.has(own.number))
-    return `${titleOf(own)} runs already, from a copy of this data directory: end that one first. For a further member, ${howToJoin}`
+    return `${titleOf(own)} is already running from a copy of this data directory: stop it first. To add a member, ${howToJoin}`
   if (candidate.member.address !== undefined && record.settings.fixed[servicesSetting] === '')
-    return `the Services of cluster ${record.id} have loopback addresses, which other machines cannot reach, and keep them: leave out --advertise-address, or choose another --etcd-prefix`
+    return `the Services of cluster ${record.id} have permanent loopback addresses, which other machines cannot reach: leave out --advertise-address, or choose another --etcd-prefix`
   const ofVersion = versionMisfit(record, running, candidate)
   if (ofVersion !== undefined) return ofVersion
   if (record.isShared)
     return authority === record.authority
       ? join(record, running, candidate, own)
-      : `cluster ${record.id} has another authority. To join it, ${howToJoin}`
+      : `cluster ${record.id} has a different CA. To join it, ${howToJoin}`
   const runner = record.members.find(({ number }) => running.has(number))
   if (runner !== undefined)
-    return `cluster ${record.id} runs there, on ${placeOf(runner)}, and has not handed over its authority. To join it, ${howToJoin}; for a cluster of your own, choose another --etcd-prefix`
+    return `cluster ${record.id} runs there, on ${placeOf(runner)}, and has not exported its keys. To join it, ${howToJoin}; for a cluster of your own, choose another --etcd-prefix`
   return alone(record.id, candidate)
 }
 

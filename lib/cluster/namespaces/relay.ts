@@ -81,7 +81,7 @@ const dial = (socket: net.Socket, { host, port }: { readonly host: string; reado
 
 const run = ({ argv: [program = '', ...args], input }: Extract<RelayRequest, { run: unknown }>['run']) =>
   new Promise((resolve, reject) => {
-    if (!runnable.test(program)) throw new Error(`${program} is no credential helper`)
+    if (!runnable.test(program)) throw new Error(`${program} is not a credential helper`)
     const child = execFile(program, args, { timeout: runTimeoutMs, maxBuffer: outputBytesMax }, (error, stdout) =>
       typeof error?.code === 'string' ? reject(error) : resolve({ code: error === null ? 0 : (error.code ?? 1), stdout })
     )

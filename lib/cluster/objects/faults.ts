@@ -84,7 +84,7 @@ export class FaultObjects {
   update({ metadata, spec = {} }: OwnObject, isDryRun: boolean): OwnObject['metadata'] {
     const entry = this.#entries.get(metadata.name ?? '') as Entry
     if (!isDeepStrictEqual(faultOf(entry.metadata.name, spec), { ...entry.fault, id: entry.metadata.name }))
-      throw new FaultError('a fault cannot be changed: delete it and make another, as `kubectl replace --force` does')
+      throw new FaultError('a fault cannot be changed: delete it and create another, as `kubectl replace --force` does')
     const { labels: _, annotations: __, ...kept } = entry.metadata
     const updated = { ...kept, ...marksOf(metadata) }
     if (!isDryRun) entry.metadata = updated
@@ -154,7 +154,7 @@ function nameOf(id: string): string {
 function faultOf(name: string, spec: NonNullable<OwnObject['spec']>): Fault {
   if ('id' in spec) throw new FaultError('the name of the object is its id', ['id'])
   const fault = readFault({ ...spec, id: name })
-  if (kindOf(fault).mends === true) throw new FaultError('it is no fault: to end a fault, delete its object', ['action'])
+  if (kindOf(fault).mends === true) throw new FaultError('this action is not a fault: to end a fault, delete its object', ['action'])
   return fault
 }
 

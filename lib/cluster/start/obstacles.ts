@@ -41,7 +41,7 @@ export class Obstacles {
     const facts = this.#factsOf(address)
     if (facts?.fatal === true && facts.problem !== undefined) this.fatal ??= { kind: 'refused', text: String(facts.problem) }
     if (facts?.ready === true || facts?.appliedIndex !== undefined) this.#deaths.delete(address)
-    if (facts?.role === 'rejoining') this.#warnings.set(address, `${facts.problem}; it takes the state of the other members`)
+    if (facts?.role === 'rejoining') this.#warnings.set(address, `${facts.problem}; it copies the state of the other members`)
     if (facts?.role === 'removed') for (const known of [this.#members, this.#warnings]) known.delete(address)
     if (address.endsWith('/store')) this.#judgeStore()
   }
