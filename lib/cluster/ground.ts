@@ -96,18 +96,24 @@ async function claimEtcdPort(port: number, ports: readonly number[]): Promise<Re
   throw new Error(`etcd's API needs ${range} of 127.0.0.1, and ${why}: choose others with --etcd-port`)
 }
 
-/** Gone with the process, but for what is kept of it. */
+const temporaryDirectories = new Set<TemporaryDirectory>()
+
+/** One listener serves all directories: Node warns at the eleventh, and tests start many clusters at once. */
+function removeTemporaryDirectories(): void {
+  for (const directory of temporaryDirectories) directory.remove()
+}
+
+/** Removed when the process exits, except for the entry named `kept`. */
 class TemporaryDirectory {
   readonly path = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-'))
   kept: string | undefined
-  readonly #atExit = (): void => this.remove()
 
   constructor() {
-    process.once('exit', this.#atExit)
+    if (temporaryDirectories.add(this).size === 1) process.on('exit', removeTemporaryDirectories)
   }
 
   remove(): void {
-    process.off('exit', this.#atExit)
+    if (temporaryDirectories.delete(this) && temporaryDirectories.size === 0) process.off('exit', removeTemporaryDirectories)
     const gone = this.kept === undefined ? [''] : fs.readdirSync(this.path).filter(name => name !== this.kept)
     for (const name of gone) removeTree(path.join(this.path, name))
   }
