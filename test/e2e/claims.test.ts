@@ -44,7 +44,7 @@ t.test('claims', { timeout: 900_000, skip: process.env.KABUKI_LONG === undefined
     await cluster.kubectlOk('apply', '-f', path.join(folder, 'list.json'))
   }
   const said = async (name: string, script: string): Promise<string> => {
-    await until(`${name} runs`, () => cluster.kubectlOk('exec', name, '--', 'true'))
+    await until(`${name} runs`, () => cluster.kubectlOk('exec', name, '--', 'echo', 'ok'))
     return cluster.kubectlOk('exec', name, '--', 'sh', '-ec', script)
   }
   const told = (what: RegExp): Promise<boolean> => until(String(what), async () => what.test(await cluster.kubectlOk('get', 'events')))

@@ -199,17 +199,17 @@ export function runNode(args: readonly string[], env: Record<string, string> = {
 const pauseMs = { first: 50, longest: 400, longestBusy: 5_000, growth: 1.3 }
 
 /**
- * Asks until it is so; rejects, naming `what` and what was last seen, after `limitMs`. Most questions are a process of kubectl's: whoever asks
- * all the time takes from the cluster what it needs to become so. On a busy machine, where each takes long, it waits as long in between.
+ * Polls until `ask` returns a result. An error, undefined, null, false and '' all mean "not yet": a running pod's log may still be empty.
+ * Most polls start kubectl and compete with the cluster for the CPU, so on a busy machine the pause is as long as the poll took.
  */
-export async function until<T>(what: string, ask: () => Promise<T | undefined | false>, limitMs = 240_000): Promise<T> {
+export async function until<T>(what: string, ask: () => Promise<T | undefined | null | false>, limitMs = 240_000): Promise<T> {
   const startedMs = performance.now()
   let last: unknown
   for (let pause = pauseMs.first; ; pause = Math.min(pauseMs.longest, pause * pauseMs.growth)) {
     const askedMs = performance.now()
     try {
       const seen = await ask()
-      if (seen !== undefined && seen !== false) return seen
+      if (seen !== undefined && seen !== null && seen !== false && seen !== '') return seen
       last = seen
     } catch (error) {
       last = error

@@ -21,7 +21,7 @@ export async function logs(t: Test, site: Site): Promise<void> {
 
 export async function exec(t: Test, site: Site): Promise<void> {
   await site.box()
-  await site.until('the kubelet serves', () => site.kubectl('exec', 'box', '--', 'true'))
+  await site.until('the kubelet serves', () => site.kubectl('exec', 'box', '--', 'echo', 'ok'))
   for (const [by, websockets] of [
     ['WebSocket v5', 'true'],
     ['SPDY', 'false']
