@@ -1,7 +1,6 @@
-// Operators: sixteen small ones, each with one mistake that only a fault brings out, and a twin without it.
+// Sixteen small operators. Each has one bug that only a fault exposes, and a fixed version without it.
 //
-// Twelve are the patterns of bugs that Sieve (OSDI'22) found in released operators, written anew. The head of each pattern's file says
-// what its mistake is.
+// Twelve follow the patterns of bugs that Sieve (OSDI'22) found in released operators. Each pattern's file describes its bug.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -13,27 +12,35 @@ export interface Planted {
   readonly language: Language
   /** A folder of `steps`. */
   readonly steps: string
-  /** How the id of the finding that shows its mistake begins. */
+  /** The plans that expose its bug. */
+  readonly plans: string
+  /** The prefix of the ID of the finding that reports its bug. */
   readonly finding: string
 }
 
 export const planted: readonly Planted[] = [
-  { name: 'second-secret', language: 'typescript', steps: 'one', finding: 'missing:secret:default/orders-ssl-internal' },
-  { name: 'forgotten-restart', language: 'typescript', steps: 'configure', finding: 'kept:pod' },
-  { name: 'refused-shrink', language: 'typescript', steps: 'grow-and-shrink', finding: 'differs:statefulset:default/orders:spec.replicas' },
-  { name: 'blind-retry', language: 'typescript', steps: 'one', finding: 'extra:pod' },
-  { name: 'deaf-watch', language: 'typescript', steps: 'configure', finding: 'deaf' },
-  { name: 'deposed-leader', language: 'typescript', steps: 'configure', finding: 'two-leaders' },
-  { name: 'interrupted-resize', language: 'go', steps: 'expand', finding: 'differs:persistentvolumeclaim' },
-  { name: 'stale-resize', language: 'go', steps: 'expand', finding: 'deleted:statefulset' },
-  { name: 'set-by-name', language: 'go', steps: 'one', finding: 'deleted:statefulset' },
-  { name: 'claims-by-name', language: 'go', steps: 'one', finding: 'deleted:persistentvolumeclaim' },
-  { name: 'stale-shrink', language: 'go', steps: 'shrink-and-grow', finding: 'deleted:persistentvolumeclaim' },
-  { name: 'missed-deletion', language: 'go', steps: 'one', finding: 'crash' },
-  { name: 'half-status', language: 'python', steps: 'shrink', finding: 'differs:database' },
-  { name: 'late-phase', language: 'python', steps: 'shrink', finding: 'extra:persistentvolumeclaim' },
-  { name: 'stale-switch', language: 'python', steps: 'tls', finding: 'deleted:secret' },
-  { name: 'unseen-termination', language: 'python', steps: 'shrink-and-grow', finding: 'extra:persistentvolumeclaim' }
+  { name: 'second-secret', language: 'typescript', steps: 'one', plans: 'kill:*', finding: 'missing:secret:default/orders-ssl-internal' },
+  { name: 'forgotten-restart', language: 'typescript', steps: 'configure', plans: 'kill:*', finding: 'kept:pod' },
+  {
+    name: 'refused-shrink',
+    language: 'typescript',
+    steps: 'grow-and-shrink',
+    plans: 'down:*',
+    finding: 'differs:statefulset:default/orders:spec.replicas'
+  },
+  { name: 'blind-retry', language: 'typescript', steps: 'one', plans: 'lose:*', finding: 'extra:pod' },
+  { name: 'deaf-watch', language: 'typescript', steps: 'configure', plans: 'break:*', finding: 'deaf' },
+  { name: 'deposed-leader', language: 'typescript', steps: 'configure', plans: 'leader:*', finding: 'two-leaders' },
+  { name: 'interrupted-resize', language: 'go', steps: 'expand', plans: 'kill:*', finding: 'differs:persistentvolumeclaim' },
+  { name: 'stale-resize', language: 'go', steps: 'expand', plans: 'old-list:*', finding: 'deleted:statefulset' },
+  { name: 'set-by-name', language: 'go', steps: 'one', plans: 'old-list:*', finding: 'deleted:statefulset' },
+  { name: 'claims-by-name', language: 'go', steps: 'one', plans: 'old-list:*', finding: 'deleted:persistentvolumeclaim' },
+  { name: 'stale-shrink', language: 'go', steps: 'shrink-and-grow', plans: 'old-list:*', finding: 'deleted:persistentvolumeclaim' },
+  { name: 'missed-deletion', language: 'go', steps: 'one', plans: 'gap:*', finding: 'crash' },
+  { name: 'half-status', language: 'python', steps: 'shrink', plans: 'kill:*', finding: 'differs:database' },
+  { name: 'late-phase', language: 'python', steps: 'shrink', plans: 'kill:*', finding: 'extra:persistentvolumeclaim' },
+  { name: 'stale-switch', language: 'python', steps: 'tls', plans: 'old-list:*', finding: 'deleted:secret' },
+  { name: 'unseen-termination', language: 'python', steps: 'shrink-and-grow', plans: 'gap:*', finding: 'extra:persistentvolumeclaim' }
 ]
 
 const built = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
