@@ -1,4 +1,5 @@
-// docs/reference/actors.md: its commands run in an empty project, on the packed tarball, and say what the page says. Its code compiles under `strict`.
+// Runs the commands of docs/guides/write-actors.md in a project that has the packed tarball installed, and compares their output with the
+// guide. Also checks that the TypeScript examples in the pages about actors compile under `strict`.
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -17,9 +18,9 @@ const commandMsMax = 600_000
 const pageMsMax = 60_000
 const turnMsMax = 0.05
 const nothing = /(?!)/g
-const text = readFileSync('docs/reference/actors.md', 'utf8')
+const guide = 'docs/guides/write-actors.md'
 
-t.test('from the tarball, by the commands of the page', long, async t => {
+t.test('the commands of the guide work with the tarball', long, async t => {
   const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-actors-'))
   const project = path.join(folder, 'project')
   mkdirSync(project)
@@ -36,33 +37,34 @@ t.test('from the tarball, by the commands of the page', long, async t => {
     rmSync(folder, { recursive: true, force: true })
   })
   t.hasStrict(await shell(`npm pack --silent --ignore-scripts --pack-destination '${folder}'`, process.cwd()), { fails: false })
+  t.hasStrict(await shell('npm init -y && npm install ../kabuki-*.tgz typescript'), { fails: false })
+
+  const pages = [guide, 'docs/reference/actors.md', 'docs/internals/actor-model.md'].map(page => readFileSync(page, 'utf8'))
+  const code = pages.flatMap(page => page.match(/(?<=^```ts\n)import .*?(?=^```)/gms) ?? [])
+  t.equal(code.length, 3)
+  // The guide tells the reader to save its example as counter.ts.
+  for (const [at, block] of code.entries()) writeFileSync(path.join(project, at === 0 ? 'counter.ts' : `printed-${at}.ts`), block)
 
   let printed = ''
-  for (const { line, lines, shown, fails } of readPage(text).blocks) {
+  for (const { line, lines, shown, fails } of readPage(pages[0]).blocks) {
     const script = lines.join('\n').replace(/kabuki up .*/, `$& --port ${portStart} --page-port ${portStart + 5}`)
     if (script.startsWith('npx kabuki playground')) {
-      t.ok(printed.includes(script.slice('npx '.length)), 'the page opens the link that was printed')
-      await t.test('it opens at the moment of its failure', unlessChromium, t => opens(t, script, { cwd: project, env }))
+      t.ok(printed.includes(script.slice('npx '.length)), 'the guide opens the link that was printed')
+      await t.test('the playground opens at the failure', unlessChromium, t => opens(t, script, { cwd: project, env }))
       continue
     }
     const ran = await shell(script)
     printed = ran.output
-    t.equal(ran.fails, fails, `actors.md:${line} ${fails ? 'fails' : 'succeeds'}`, ran)
+    t.equal(ran.fails, fails, `${guide}:${line} ${fails ? 'fails' : 'succeeds'}`, ran)
     const wanted = shown.flatMap(block => block.lines)
-    t.equal(sight(wanted, printed.split('\n'), { free: nothing }).missing, undefined, `actors.md:${line} says what the page says`, ran)
+    t.equal(sight(wanted, printed.split('\n'), { free: nothing }).missing, undefined, `${guide}:${line} prints what the guide shows`, ran)
   }
 
-  const code = [text, readFileSync('docs/internals/actor-model.md', 'utf8')].flatMap(
-    page => page.match(/(?<=^```ts\n)import .*?(?=^```)/gms) ?? []
-  )
-  t.equal(code.length, 3)
-  for (const [at, block] of code.entries()) writeFileSync(path.join(project, `printed-${at}.ts`), block)
   t.strictSame(await shell('npx tsc --strict --noEmit --module nodenext *.ts'), { fails: false, output: '' })
-  t.match((await shell('npx kabuki sim printed-0.ts --seeds 40')).output, /always: at most ten\n.* sum=11$/m)
 })
 
 async function opens(t: Test, command: string, options: object): Promise<void> {
-  // In a group of its own: npx passes no signal on to what it starts.
+  // npx does not forward signals, so the server gets its own process group.
   const server = spawn('sh', ['-c', `${command} --no-open --port ${portStart + 10}`], { ...options, detached: true })
   t.teardown(() => void process.kill(-server.pid))
   const [address] = String(await once(server.stdout, 'data')).split('\n')
@@ -74,7 +76,7 @@ async function opens(t: Test, command: string, options: object): Promise<void> {
   page.setDefaultTimeout(pageMsMax)
   await page.goto(address)
   await page.getByRole('alert').getByText('always: every write adds one').waitFor()
-  // The page stands at the end of the failing turn, which takes a few microseconds. Its address follows a moment later.
+  // The playground stops at the end of the failing turn, which takes a few microseconds. The URL is updated shortly afterwards.
   const failureMs = Number(/&at=([\d.]+)/.exec(command)[1])
   const isThere = ([fromMs, untilMs]: number[]): boolean => {
     const shownMs = Number(/&at=([\d.]+)&span=/.exec(location.hash)?.[1])

@@ -1,23 +1,24 @@
-// docs/guides/chaos-test-a-service.md: its commands run in their order, and say what the page says. They start five clusters, so only `npm run test:long` types them.
+// Runs the commands of docs/guides/chaos-test-a-service.md, and checks that docs/reference/experiments.md links to every example.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
+import { runGuide } from './guide.js'
 import { readPage } from './page.js'
-import { typeBlocks } from './terminal.js'
 
-const text = readFileSync('docs/guides/chaos-test-a-service.md', 'utf8')
-const { blocks } = readPage(text)
+const guide = 'docs/guides/chaos-test-a-service.md'
 
-t.test('it names every example, and its workflow runs a command that is tested', async t => {
+t.test('the reference links to every example', async t => {
+  const text = readFileSync('docs/reference/experiments.md', 'utf8')
   for (const name of readdirSync('examples/chaos').filter(name => name.endsWith('.yaml')))
     t.ok(text.includes(`examples/chaos/${name}`), name)
-  const [, command] = /^- run: npx (.+)$/m.exec(text)
-  t.ok(blocks.some(({ lines }) => lines.includes(command)))
 })
 
-t.test('commands run, and say what the page says', { skip: process.env.KABUKI_LONG === '1' ? false : 'only in test:long' }, t =>
-  typeBlocks(
-    t,
-    blocks.map(block => ({ ...block, name: 'chaos.md' }))
-  )
+t.test('the CI workflow in the guide uses a tested command', async t => {
+  const text = readFileSync(guide, 'utf8')
+  const [, command] = /^- run: (npx .+)$/m.exec(text)
+  t.ok(readPage(text).blocks.some(({ lines }) => lines.includes(command)))
+})
+
+t.test('the commands print what the guide shows', { skip: process.env.KABUKI_LONG === '1' ? false : 'only in test:long' }, t =>
+  runGuide(t, guide)
 )

@@ -1,0 +1,17 @@
+// Runs the `sh` blocks of a guide in a project that has this checkout installed, and compares their output with the guide's `text` blocks.
+
+import { readFileSync } from 'node:fs'
+import type { Test } from 'tap'
+import { shellWord } from '../../lib/cluster/index.js'
+import { readPage } from './page.js'
+import { typeBlocks } from './terminal.js'
+
+export function runGuide(t: Test, name: string): Promise<void> {
+  const install = { line: 0, lines: [`mkdir node_modules && ln -s ${shellWord(process.cwd())} node_modules/kabuki`], shown: [] }
+  // npx would bypass the `kabuki` on the test's PATH, which assigns the test's own ports.
+  const { blocks } = readPage(readFileSync(name, 'utf8').replaceAll('npx kabuki', 'kabuki'))
+  return typeBlocks(
+    t,
+    [install, ...blocks].map(block => ({ ...block, name }))
+  )
+}
