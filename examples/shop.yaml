@@ -1,4 +1,4 @@
-# A shop in two pods, behind a Service. The tests in Node, Python and Java open it.
+# A web shop with two pods behind a Service, used by the Node, Python and Java tests.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: shop }

@@ -1,4 +1,4 @@
-// A controller: each Deployment with several replicas gets a PodDisruptionBudget, so that a drain takes its pods one at a time.
+// A controller that gives each multi-replica Deployment a PodDisruptionBudget, so that a drain evicts its pods one at a time.
 //
 //   kabuki controller add budgets.ts
 
@@ -15,7 +15,7 @@ export default defineController({
 
   *reconcile({ client }, request) {
     const deployment = yield* client.get(Deployment, request)
-    if (deployment === undefined || deployment.metadata.deletionTimestamp) return // The garbage collector deletes what it owned.
+    if (deployment === undefined || deployment.metadata.deletionTimestamp) return // The garbage collector deletes its budget.
     const name = { namespace: request.namespace, name: `${request.name}-one-at-a-time` }
     if (deployment.spec.replicas > 1) {
       const spec = { maxUnavailable: 1, selector: deployment.spec.selector }

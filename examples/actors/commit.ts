@@ -1,7 +1,7 @@
-// Two-phase commit whose coordinator dies. Money moves from one bank to another, at both or at neither. Yet some of it vanishes.
+// Two-phase commit between two banks. A transfer must apply at both or at neither, but money is lost if the coordinator crashes.
 //
 //   kabuki run commit.ts    passes
-//   kabuki sim commit.ts    finds the bug; commit-mended.ts mends it
+//   kabuki sim commit.ts    finds the bug; commit-mended.ts fixes it
 
 import { type Actor, type Address, ask, type Context, defineSystem, type Flow, refuse, sleep, start } from 'kabuki/actors'
 
@@ -9,7 +9,7 @@ const timeoutMs = 200
 const bookingMs = 30
 const inquiryMs = 300
 
-// A bank that has prepared a transfer may neither book nor drop it by itself. If it hears no decision, it asks for it, again and again.
+// After a bank has prepared a transfer, it cannot commit or abort on its own. It polls the coordinator until it learns the decision.
 
 interface Bank {
   prepare(body: { transfer: number; amount: number }): void
@@ -18,8 +18,8 @@ interface Bank {
 
 interface Account {
   balance: number
-  transfer: number // The last one that it has prepared.
-  pending: number // Its amount, until it is finished; then 0.
+  transfer: number // The last prepared transfer.
+  pending: number // That transfer's amount, or 0 once it has finished.
 }
 
 const bank: Actor<Bank, { balance: number }, Account> = {
@@ -50,7 +50,7 @@ function* finish(ctx: Context, account: Account, { transfer, commit }: { transfe
   keep(ctx, account)
 }
 
-/** The answer that follows leaves only when the account is on disk. */
+/** Saves the account. Any response that follows is sent only after the account is on disk. */
 function keep(ctx: Context, account: Account): Account {
   ctx.save(account)
   ctx.show({ ...account })
@@ -58,15 +58,15 @@ function keep(ctx: Context, account: Account): Account {
   return account
 }
 
-// The coordinator asks both banks to prepare, decides, and tells them. What it does not know to be committed is aborted.
+// The coordinator asks both banks to prepare, decides, and notifies them. A transfer with no record of a commit counts as aborted.
 
 interface Coordinator {
   isCommitted(body: { transfer: number }): boolean
 }
 
 interface Ledger {
-  transfer: number // The last one that it has begun.
-  committed: number // The last one that it has committed. No bank waits for an earlier one: it would not have prepared this.
+  transfer: number // The last transfer that was started.
+  committed: number // The last committed transfer. Both banks prepared it, so neither is still waiting for an earlier one.
   isDeciding: boolean
 }
 
@@ -86,7 +86,7 @@ export const coordinatorThat = (commit: (ctx: Context, ledger: Ledger) => void):
     *transfer(ctx, ledger) {
       const transfer = ++ledger.transfer
       ledger.isDeciding = true
-      ctx.save(ledger) // No number is used twice.
+      ctx.save(ledger) // Ensures that a transfer number is never reused after a crash.
       const arePrepared =
         (yield* ask(east, timeoutMs, 'prepare', { transfer, amount: -1 })).ok &&
         (yield* ask(west, timeoutMs, 'prepare', { transfer, amount: 1 })).ok
@@ -99,7 +99,7 @@ export const coordinatorThat = (commit: (ctx: Context, ledger: Ledger) => void):
   }
 })
 
-// The bug: the decision is only in memory when the first bank hears it.
+// The bug: the decision exists only in memory when the first bank receives it.
 const coordinator = coordinatorThat((_ctx, ledger) => {
   ledger.committed = ledger.transfer
 })

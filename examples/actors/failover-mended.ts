@@ -1,4 +1,5 @@
-// failover.ts with a witness: a server goes on alone only if a third machine lets it, and that one lets only the first who asks.
+// The fixed version of failover.ts: a server continues alone only if a witness on a third machine agrees.
+// The witness agrees only to the first server that asks.
 
 import { type Actor, type Address, ask, defineSystem, start } from 'kabuki/actors'
 import system, { serverThat } from './failover.js'

@@ -1,18 +1,18 @@
-// A primary and a backup with a split brain. Each goes on alone when the other is silent, and clients read what was long overwritten.
+// A primary and a backup with a split-brain bug. Each continues alone when the other stops responding, so clients read stale values.
 //
 //   kabuki run failover.ts    passes
-//   kabuki sim failover.ts    finds the bug; failover-mended.ts mends it
+//   kabuki sim failover.ts    finds the bug; failover-mended.ts fixes it
 
 import { type Actor, type Address, ask, type Context, defineSystem, doubt, type Flow, record, refuse, sleep, start } from 'kabuki/actors'
 
 const heartbeatMs = 100
-const silenceMs = 400 // After so long without a word, a server takes the other for dead.
+const silenceMs = 400 // A server assumes that its peer is dead after this long without a message.
 const clientTimeoutMs = 500
 
 interface Server {
   put(body: { value: string }): void
   get(): string | null
-  /** From the primary: all that it has. It is the heartbeat, too. */
+  /** The primary's complete state. This message is also the heartbeat. */
   copy(body: { version: number; value: string | null }): void
 }
 
@@ -23,7 +23,7 @@ interface State {
   value: string | null
 }
 
-/** `mayGoAlone` decides whether a server goes on without its silent peer. The peer never joins again. */
+/** `mayGoAlone` decides whether a server continues without its unresponsive peer. The peer never rejoins. */
 export function serverThat(mayGoAlone: (ctx: Context) => Flow<boolean>): Actor<Server, Pick<State, 'role' | 'peer'>, State> {
   function* goAlone(ctx: Context, state: State): Flow<boolean> {
     if (!(yield* mayGoAlone(ctx))) return false
@@ -33,7 +33,7 @@ export function serverThat(mayGoAlone: (ctx: Context) => Flow<boolean>): Actor<S
     return true
   }
 
-  /** True: whoever serves from now on has what this server had when it was called. Reads wait for that too. */
+  /** Returns true if any server that handles later requests has the current state. Reads wait for this too. */
   function* replicate(ctx: Context, state: State): Flow<boolean> {
     if (state.role === 'alone') return true
     const copied = yield* ask(state.peer, silenceMs, 'copy', { version: state.version, value: state.value })
@@ -76,13 +76,13 @@ export function serverThat(mayGoAlone: (ctx: Context) => Flow<boolean>): Actor<S
   }
 }
 
-// The bug: a peer that is silent need not be dead.
-// biome-ignore lint/correctness/useYield: it asks nobody
+// The bug: an unresponsive peer is not necessarily dead.
+// biome-ignore lint/correctness/useYield: this version sends no request
 const server = serverThat(function* () {
   return true
 })
 
-// A client writes or reads, at either server. `record` hands each call to the checker of linearizability.
+// Each client reads and writes at a random server. `record` passes each call to the linearizability checker.
 
 const client: Actor<object, string> = { init: (ctx, name) => ctx.run(call(ctx, name)), on: {} }
 

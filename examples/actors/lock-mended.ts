@@ -1,4 +1,4 @@
-// lock.ts with fencing: the counter remembers the highest token that it has seen, and refuses lower ones. All else is the same.
+// The fixed version of lock.ts, with fencing: the counter remembers the highest token that it has seen, and rejects lower ones.
 
 import { type Actor, defineSystem, refuse, start } from 'kabuki/actors'
 import system, { type Counter, counter } from './lock.js'
@@ -8,7 +8,7 @@ const fenced: Actor<Counter, void, { value: number; writes: number; fence: numbe
   on: {
     read(ctx, state, body) {
       if (body.fence < state.fence) return refuse('stale token')
-      state.fence = body.fence // From now on no earlier holder can change what this one has read.
+      state.fence = body.fence // Earlier lock holders can no longer change the value that this one reads.
       return counter.on.read(ctx, state, body)
     },
     write(ctx, state, body) {

@@ -1,7 +1,7 @@
-// A lock with leases and no fencing. Two workers add to a counter, each only when it has got the lock. Yet an addition gets lost.
+// A lease-based lock without fencing. Two workers take the lock before they increment a counter, but an increment can still be lost.
 //
 //   kabuki run lock.ts    passes
-//   kabuki sim lock.ts    finds the bug; lock-mended.ts mends it
+//   kabuki sim lock.ts    finds the bug; lock-mended.ts fixes it
 
 import { type Actor, type Address, ask, type Context, defineSystem, type Flow, refuse, sleep, start } from 'kabuki/actors'
 
@@ -9,7 +9,7 @@ const leaseMs = 300
 const workMs = 200
 const timeoutMs = 200
 
-// The lock is given for a while only, so that a dead worker does not keep it for ever. Each grant has the next number, `fence`: its token.
+// The lock expires, so that a dead worker cannot hold it forever. Each grant returns an increasing number, the fencing token `fence`.
 
 interface Lock {
   acquire(): number
@@ -30,7 +30,7 @@ const lock: Actor<Lock, void, { fence: number; untilMs: number }> = {
   }
 }
 
-// The counter serves whoever asks. That is the bug: it never looks at the token.
+// The bug: the counter accepts every request and never checks the token.
 
 export interface Counter {
   read(body: { fence: number }): number
@@ -49,7 +49,7 @@ export const counter: Actor<Counter, void, { value: number; writes: number }> = 
   }
 }
 
-// A worker takes the lock, reads, works for a moment, writes, and gives the lock back.
+// A worker acquires the lock, reads the counter, works for a moment, writes the new value and releases the lock.
 
 const lockAt: Address<Lock> = 'service/lock'
 const counterAt: Address<Counter> = 'storage/counter'

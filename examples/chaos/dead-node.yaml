@@ -1,8 +1,8 @@
-question: A node loses its power. How long until its pod runs elsewhere?
+question: A node loses power. How long does it take until its pod runs elsewhere?
 answer: >-
-  Almost six minutes. For 50 s the node and its pod still count as Ready. Then the
-  pod tolerates the silent node for five minutes more. And the old pod stays
-  Terminating until its node is back to say that it has ended.
+  Almost six minutes. The node and its pod still count as Ready for 50 s. The pod then
+  tolerates the unreachable node for another five minutes. The old pod stays Terminating
+  until its node returns and confirms that it has stopped.
 cluster: { nodes: 3 }
 manifests: manifests/web.yaml
 steps:
@@ -19,7 +19,7 @@ steps:
   - clock: 2m
   - name: the new pod is ready
     wait: { get: pods, selector: app=web, condition: Ready, count: 3 }
-  - name: the old pod is still there
+  - name: the old pod still exists
     expect: { get: pods, selector: app=web, where: { spec.nodeName: worker-2 }, count: 1 }
     for: 2s
 eventually:

@@ -1,7 +1,7 @@
-question: A budget wants all three pods. Does a drain start a fourth, so that one may go?
+question: A PodDisruptionBudget requires all three pods. Does a drain start a fourth, so that it can evict one?
 answer: >-
-  No. A drain only asks to evict, is refused, and asks again, for ever. Nothing in
-  Kubernetes makes room for it. It ends as soon as somebody scales the Deployment up.
+  No. The drain's eviction is rejected, and it keeps retrying. Kubernetes does not add a
+  pod to make room. The drain finishes as soon as you scale up the Deployment.
 cluster: { nodes: 3 }
 manifests:
   - manifests/web.yaml
@@ -18,7 +18,7 @@ steps:
           - name: the pod stays on the node
             expect: { get: pods, selector: app=web, where: { spec.nodeName: worker-1 }, count: 1 }
             for: 10s
-          - name: no fourth pod was made
+          - name: no fourth pod was created
             expect: { get: pods, selector: app=web, count: 3 }
           - patch: deployment/web
             with: { spec: { replicas: 4 } }

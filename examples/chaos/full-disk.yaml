@@ -1,8 +1,8 @@
-question: The disk of the store's leader fills up, and then all three do. When does the API stop?
+question: The store leader's disk fills up, and then all three disks do. When does the API stop working?
 answer: >-
-  One full disk stops nothing: the leader hands over, and the others write on. With all
-  full no write succeeds, yet reads still answer, so a check that only reads stays
-  green. Writes come back by themselves once there is room.
+  One full disk causes no outage, because another member takes over as leader. When all
+  disks are full, writes fail but reads still succeed, so a read-only health check stays
+  green. Writes recover automatically once there is free space.
 cluster: { nodes: 1 }
 probes:
   - call: api/write
@@ -15,9 +15,9 @@ steps:
     apply: { apiVersion: v1, kind: ConfigMap, metadata: { name: one-full } }
   - fault: { action: fill-disk, targets: ["control-*"] }
   - wait: 6s
-  - name: with three, it can still be read
+  - name: with three full disks a read succeeds
     expect: { get: configmap/one-full }
   - fault: { action: heal, all: true }
   - wait: 4s
-  - name: with room again a write succeeds
+  - name: with free space a write succeeds again
     apply: { apiVersion: v1, kind: ConfigMap, metadata: { name: room-again } }

@@ -1,8 +1,8 @@
-question: The store's leader can still speak, but hears nobody. Does it stay the leader?
+question: The store's leader can send messages but cannot receive any. Does it stay the leader?
 answer: >-
-  No, and nobody has to depose it. Its heartbeats keep the others from voting,
-  but it misses their answers, steps down by itself, and so lets them elect another.
-  A third of all calls go on failing: those that reach the apiserver beside it.
+  No. Its heartbeats keep the other members from starting an election, but it gets no
+  responses, so it steps down and they elect a new leader. A third of all calls keep
+  failing, because they go to the API server on the old leader's machine.
 cluster: { nodes: 1, apiservers: 3 }
 probes:
   - call: api/write
@@ -10,6 +10,6 @@ probes:
 steps:
   - fault: { action: cut, targets: ["control-*", store:leader], oneWay: true }
   - wait: 5s
-  - name: only one member believes that it leads
+  - name: only one member claims to be the leader
     expect: { parts: store, where: { standing: leader }, count: 1 }
     for: 5s

@@ -1,7 +1,7 @@
 question: Two of the store's three members die. What do the users of a Service see?
 answer: >-
-  Nothing. The API can neither write nor read, but pods and kube-proxies go on
-  with what they know. Only change needs the control plane.
+  Nothing. API reads and writes fail, but pods and kube-proxies keep running with their
+  last known state. The control plane is needed only to change things.
 cluster: { nodes: 3 }
 manifests: manifests/web.yaml
 probes:

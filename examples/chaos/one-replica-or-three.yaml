@@ -1,8 +1,9 @@
-question: Every node is drained in turn, as for an upgrade. What do the users of one replica see, and those of three with a budget?
+question: Each node is drained in turn, as in an upgrade. How does one replica compare with three replicas and a PodDisruptionBudget?
 answer: >-
-  One replica is down whenever its node is drained: an eviction ends the old pod before the new one
-  is ready, unlike a rollout. Three with a budget answer throughout, because the
-  second drain waits until the pod of the first is ready again.
+  The single replica is down whenever its node is drained. Unlike a rollout, an eviction
+  stops the old pod before the new one is ready. The three replicas stay available,
+  because the budget makes each drain wait until the previously evicted pod has a ready
+  replacement.
 cluster: { nodes: 3 }
 manifests:
   - manifests/one-and-three.yaml

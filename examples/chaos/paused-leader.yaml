@@ -1,19 +1,19 @@
-question: A leader is paused, is replaced, and wakes up. Are there two leaders then?
+question: A leader is paused, is replaced, and then resumes. Are there two leaders now?
 answer: >-
-  There are two already while it sleeps: nobody can tell a paused process that it
-  was replaced. It does no harm, since it can commit nothing alone, and it
-  steps down at the first message that it reads.
+  There are two even during the pause, because a paused process cannot learn that it was
+  replaced. This is harmless: the old leader cannot commit anything alone, and it steps
+  down as soon as it reads a message.
 cluster: { nodes: 1 }
 probes:
   - call: api/write
 steps:
   - fault: { action: pause, targets: [store:leader], id: asleep }
-  - name: two members believe that they lead
+  - name: two members claim to be the leader
     wait: { parts: store, where: { standing: leader }, count: 2 }
-  - name: the new one takes writes
+  - name: the new leader accepts writes
     apply: { apiVersion: v1, kind: ConfigMap, metadata: { name: written-meanwhile } }
   - fault: { action: heal, targets: [asleep] }
-  - name: the old one steps down
+  - name: the old leader steps down
     wait: { parts: store, where: { standing: leader }, count: 1 }
     within: 10s
 eventually:

@@ -1,8 +1,8 @@
-question: The deployment controller dies in the middle of a rollout. Is the rollout lost?
+question: The Deployment controller dies in the middle of a rollout. Is the rollout lost?
 answer: >-
-  No. It stands still with both versions serving, and the Deployment's status does
-  not say so, since its writer is dead. The next controller remembers nothing,
-  reads where things stand from the ReplicaSets, and finishes.
+  No. The rollout stalls with both versions serving. The Deployment's status does not show
+  the stall, because the dead controller writes that status. The restarted controller
+  reads the current state from the ReplicaSets and finishes the rollout.
 cluster: { nodes: 3 }
 manifests: manifests/web.yaml
 probes:
@@ -23,10 +23,10 @@ steps:
     wait: &new { get: pods, selector: app=web, condition: Ready, where: { "spec.containers[0].image": "nginx:1.28" }, count: 1 }
   - fault: { action: kill, targets: [deployment-controller], for: 12s }
   - together:
-      - name: no second one comes
+      - name: no second new pod becomes ready
         expect: *new
         for: 8s
-      - name: the Deployment says that it is progressing
+      - name: the Deployment still reports Progressing
         expect: { get: deployment/web, condition: Progressing }
         for: 8s
   - wait: { get: deployment/web, healthy: true }

@@ -1,8 +1,8 @@
-question: A node's clock is an hour behind, so its Lease looks long expired. Is the node given up?
+question: A node's clock is an hour behind, so its Lease looks expired. Is the node marked unreachable?
 answer: >-
-  No. Nobody compares the time in a Lease with their own: the controller only
-  notes when it last saw that time change. A clock that is right but runs slow
-  does lose the node, because its heartbeats come too seldom.
+  No. The controller never compares the Lease's timestamp with its own clock. It only
+  records when it last saw the timestamp change. A clock that runs too slowly does make
+  the node unreachable, because its heartbeats become too infrequent.
 cluster: { nodes: 2, nodeGrace: 8s }
 steps:
   - fault: { action: skew, targets: [worker-1], by: -1h }
@@ -11,7 +11,7 @@ steps:
       - name: the node that is an hour behind stays Ready
         expect: { get: node/worker-1, condition: Ready }
         for: 20s
-      - name: the node whose clock runs slow is given up
+      - name: the node with the slow clock is marked unreachable
         wait: { get: node/worker-2, condition: Ready=Unknown }
 eventually:
   - { get: nodes, condition: Ready }

@@ -1,8 +1,8 @@
-question: Pods are spread strictly over three zones, and one zone goes dark. Do the others take over?
+question: Pods are spread strictly across three zones, and one zone goes down. Do the other zones take over?
 answer: >-
-  No. The dark zone still counts, with none of the pods, so one more in any other
-  zone would break maxSkew. The new pod stays Pending beside two nodes with room
-  until the zone is back. nodeTaintsPolicy: Honor would let it run.
+  No. The failed zone still counts and now has no pods, so a second pod in any other zone
+  would violate maxSkew. The new pod stays Pending until the zone recovers, even though
+  two nodes have room. Setting nodeTaintsPolicy: Honor would let it run.
 cluster: { nodes: 3, zones: [a, b, c], nodeGrace: 8s }
 manifests:
   - apiVersion: apps/v1
@@ -24,8 +24,8 @@ manifests:
               labelSelector: { matchLabels: { app: web } }
 steps:
   - fault: { action: cut, targets: [zone/b] }
-  - name: the pod of zone b is replaced by one that fits nowhere
+  - name: the pod in zone b gets an unschedulable replacement
     wait: { get: pods, selector: app=web, condition: PodScheduled=False, count: 1 }
-  - name: it goes on waiting
+  - name: the replacement stays Pending
     expect: { get: pods, selector: app=web, condition: PodScheduled=False, count: 1 }
     for: 10s

@@ -1,4 +1,4 @@
-// A test of an operator as controller-runtime's documentation has it. Nothing in it knows of kabuki:
+// An ordinary controller-runtime envtest test, with no kabuki-specific code. Run it with:
 //
 //	KUBEBUILDER_ASSETS=$(npx kabuki envtest) go test ./...
 package widgets
@@ -30,7 +30,7 @@ func newWidget() *unstructured.Unstructured {
 	return widget
 }
 
-// reconciler gives each Widget a ConfigMap of its name, and owns it.
+// reconciler gives each Widget a ConfigMap with the same name, owned by the Widget.
 type reconciler struct{ client.Client }
 
 func (r reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
@@ -98,7 +98,7 @@ func TestWidget(t *testing.T) {
 	key := client.ObjectKeyFromObject(widget)
 	until("the reconciler made its ConfigMap", func() bool { return api.Get(ctx, key, owned) == nil && owned.Data["size"] == "large" })
 
-	// With upstream's binaries the next two never happen: nothing collects garbage there, and no namespace ends.
+	// The next two checks fail with upstream's envtest binaries, which run no garbage collector or namespace controller.
 	if err := api.Delete(ctx, widget); err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,7 @@
-// An operator with a bug that no test without faults shows. docs/reference/explore.md finds it.
+// An operator with a bug that only appears under faults. `kabuki explore` finds it: see docs/guides/find-operator-bugs.md.
 //
-// A Site gets a ConfigMap with its greeting, and a Deployment whose pods read that when they start. So a new greeting needs new pods.
-// With `--mended` it does not have the bug.
+// Each Site gets a ConfigMap with its greeting, and a Deployment. Pods read the greeting at startup, so a new greeting needs new pods.
+// Pass `--mended` to run the fixed version.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Client } from 'kabuki'
@@ -13,7 +13,7 @@ const retryMs = 200
 async function reconcile(namespace, name) {
   const metadata = { namespace, name }
   const site = await find({ apiVersion: 'example.com/v1', kind: 'Site', metadata })
-  if (site === undefined) return // The garbage collector removes what it owned.
+  if (site === undefined) return // The garbage collector deletes the Site's objects.
   const { greeting } = site.spec
   const owner = { apiVersion: site.apiVersion, kind: site.kind, name, uid: site.metadata.uid, controller: true }
   const owned = { ...metadata, ownerReferences: [owner] }
@@ -22,7 +22,7 @@ async function reconcile(namespace, name) {
   const hasChanged = (await find(config))?.data?.greeting !== greeting
   await client.apply(config)
 
-  // The bug: only this pass knows that the greeting has changed. If it ends here, the next pass leaves the pods as they are.
+  // The bug: only this reconcile knows that the greeting changed. If it is interrupted here, the next one does not restart the pods.
   const running = await find({ apiVersion: 'apps/v1', kind: 'Deployment', metadata })
   const startedWith = hasChanged || isMended ? greeting : (running?.spec.template.metadata.annotations?.greeting ?? greeting)
   await client.apply(deployment(owned, startedWith))
@@ -37,7 +37,7 @@ function deployment(metadata, greeting) {
 
 const find = reference => client.read(reference).catch(error => (error.status === 404 ? undefined : Promise.reject(error)))
 
-// Sites are reconciled one at a time, and again after a failure.
+// Sites are reconciled one at a time, and retried after a failure.
 let turn = Promise.resolve()
 
 function enqueue(namespace, name) {
@@ -50,7 +50,7 @@ function enqueue(namespace, name) {
     })
 }
 
-/** What a Site owns has its name. */
+/** Watches one kind. Owned objects have the same name as their Site. */
 async function follow(apiVersion, kind) {
   for (; ; await sleep(retryMs)) {
     try {

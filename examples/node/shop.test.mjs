@@ -1,4 +1,4 @@
-// A test of manifests with Node's own runner: node --test
+// Tests the manifests with Node's built-in test runner. Run it with: node --test
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

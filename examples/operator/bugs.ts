@@ -1,9 +1,9 @@
-// Bugs: three ways to get the operator wrong. Each looks right, and passes a test in which nothing fails and nobody is in a hurry.
+// Three buggy versions of the operator. Each looks correct, and passes a test that has no failures and no concurrency.
 
 import type { V1ConfigMap } from '@kubernetes/client-node'
 import { Operator, type Preview, podOf, previewLabel } from './operator.ts'
 
-/** Believes its cache. One that has just begun to lead has not heard of the pods yet, and starts each of them again. */
+/** Trusts its cache. A newly elected leader has not listed the pods yet, so it creates each of them again. */
 export class StaleCache extends Operator {
   override async run(preview: Preview): Promise<void> {
     const { name, namespace } = preview.metadata
@@ -15,7 +15,7 @@ export class StaleCache extends Operator {
   }
 }
 
-/** Reads the directory, changes it, and writes it back, whoever else did so meanwhile. Without the resourceVersion, those annoying conflicts are gone. */
+/** Reads, changes and rewrites the directory without a resourceVersion. That avoids conflicts by overwriting concurrent changes. */
 export class LostUpdate extends Operator {
   override async enter({ metadata: { name, namespace } }: Preview, data: Record<string, string>): Promise<void> {
     const header = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'directory', namespace } }
@@ -29,7 +29,7 @@ export class LostUpdate extends Operator {
   }
 }
 
-/** Does not say whose the pod is. Nobody misses that before the first preview is deleted, and then only the bill shows it. */
+/** Omits the owner reference, so the pod keeps running after its Preview is deleted. */
 export class NoOwner extends Operator {
   override async run(preview: Preview): Promise<void> {
     const { metadata, ...pod } = podOf(preview)

@@ -1,5 +1,5 @@
-// Controller: calls `reconcile` for each object that changed, or whose pods did: several at once, each object by one at a time, and again until
-// it succeeds.
+// A minimal controller. It calls `reconcile` when an object or one of its pods changes, and retries until the call succeeds.
+// Different objects are reconciled concurrently, but each object has at most one call in progress.
 
 import { KubeConfig, type KubernetesObject, KubernetesObjectApi, makeInformer, PatchStrategy, type V1Pod } from '@kubernetes/client-node'
 
@@ -20,7 +20,7 @@ export abstract class Controller<T extends KubernetesObject> {
   readonly #busy = new Map<string, Promise<void>>()
   #isStopped = false
 
-  /** `label`: pods have it, with the name of their object. */
+  /** `label` is the pod label whose value names the owning object. */
   constructor(kubeconfig: string, { apiVersion, kind, plural }: Kind, label: string) {
     const config = new KubeConfig()
     config.loadFromFile(kubeconfig)
@@ -43,13 +43,13 @@ export abstract class Controller<T extends KubernetesObject> {
     }
   }
 
-  /** Resolves when it has done what it was doing. */
+  /** Resolves when all running reconciles have finished. */
   async stop(): Promise<void> {
     this.#isStopped = true
     await Promise.all([this.objects.stop(), this.pods.stop(), ...this.#busy.values()])
   }
 
-  /** Server-side apply: these fields are to be so. What the same manager no longer names goes. */
+  /** Server-side apply. Fields that this manager applied earlier and now omits are removed. */
   async apply(object: KubernetesObject, fieldManager: string): Promise<void> {
     await this.api.patch(object, undefined, undefined, fieldManager, true, PatchStrategy.ServerSideApply)
   }

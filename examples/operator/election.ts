@@ -1,16 +1,16 @@
-// Election: of several operators one works. It holds a Lease and renews it; when it leaves, or is silent for too long, another takes it.
+// Leader election. The active operator holds and renews a Lease. Another takes over when it resigns or stops renewing.
 
 import { CoordinationV1Api, KubeConfig, type V1Lease, V1MicroTime } from '@kubernetes/client-node'
 
 const namespace = 'default'
 const everyMs = 500
 const durationSeconds = 5
-/** Who could not renew it for so long stops before another may begin. */
+/** A leader that cannot renew for this long stops working, before another can take over. */
 const giveUpMs = 3_000
 
 export interface Work {
   start(): Promise<void>
-  /** Resolves when nothing of it goes on. */
+  /** Resolves when all work has stopped. */
   stop(): Promise<void>
 }
 
@@ -20,7 +20,7 @@ export class Election {
   readonly #me: string
   readonly #timer: NodeJS.Timeout
   readonly #begin: () => Work
-  /** While it leads. */
+  /** Set while this instance is the leader. */
   #work: Work | undefined
   #renewedMs = 0
   #seen = { version: '', sinceMs: 0 }
@@ -36,12 +36,12 @@ export class Election {
     this.#timer = setInterval(() => this.#tick(), everyMs)
   }
 
-  /** Ends its work, and then lets the next begin at once. */
+  /** Stops working and releases the Lease, so that another instance can take over immediately. */
   async leave(): Promise<void> {
     clearInterval(this.#timer)
     await this.#asking
     await this.#work?.stop()
-    await this.#resign().catch(() => undefined) // Nobody hears it: then the lease runs out.
+    await this.#resign().catch(() => undefined) // If this fails, the Lease expires instead.
   }
 
   async #resign(): Promise<void> {
@@ -51,7 +51,7 @@ export class Election {
 
   #tick(): void {
     if (this.#work !== undefined && performance.now() - this.#renewedMs > giveUpMs) this.#end()
-    // A conflict: somebody else was faster. No answer: once more in a moment.
+    // After a conflict or a failed request, the next tick tries again.
     this.#asking ??= this.#campaign()
       .catch(() => undefined)
       .finally(() => {
@@ -64,7 +64,7 @@ export class Election {
     const lease = await this.#read()
     const { resourceVersion: version = '' } = lease.metadata ?? {}
     const holder = lease.spec?.holderIdentity ?? ''
-    // By this clock alone: how long nobody has written it.
+    // Measure the time since the last renewal on the local clock, because the holder's clock may differ.
     if (version !== this.#seen.version) this.#seen = { version, sinceMs: askedMs }
     const isSilent = askedMs - this.#seen.sinceMs > durationSeconds * 1_000
     if (holder !== this.#me && holder !== '' && !isSilent) return this.#end()

@@ -1,4 +1,4 @@
-// Tests of the operator: on a good day, and on a bad one, which also finds what is wrong with each of bugs.ts.
+// Tests the operator under normal conditions and in a failure scenario, the "bad day". That scenario also finds each bug in bugs.ts.
 
 import assert from 'node:assert/strict'
 import type { Server } from 'node:https'
@@ -50,7 +50,7 @@ test('what the API knows of previews', async () => {
   await assert.rejects(client.patch({ ...preview('a'), spec: { repository: 'blog' } }), /another repository is another preview/)
 })
 
-/** People ask for previews, the operator is replaced, the API server dies, and people change their minds. */
+/** Creates previews, replaces the operator, kills the API server, and then changes one preview and deletes another. */
 async function badDay(Kind: typeof Operator, withinMs: number) {
   const { client, chaos } = cluster
   await cluster.reset()
@@ -75,7 +75,7 @@ test('the operator keeps its promises on a bad day', async () => {
   assert.ok(verdict.ok, verdict.text)
 })
 
-const daysMax = 5 // Chance takes part: a day may end well.
+const daysMax = 5 // The bugs depend on timing, so a single run may miss one.
 
 for (const [Kind, promise] of [
   [StaleCache, 'a preview never runs twice'],

@@ -1,6 +1,6 @@
-// Operator: gives each Preview a pod that runs it, and a line in the ConfigMap `directory`, where people look it up.
+// The operator gives each Preview a pod and an entry in the ConfigMap `directory`, where users can look it up.
 //
-// Each step says how things are to be, whatever was there before. So it may be done twice, by two operators at once, or after half of it failed.
+// Each step applies the desired state, so it is safe to repeat, to run in two operators at once, or to retry after a partial failure.
 
 import { type KubernetesObject, PatchStrategy, type V1ObjectMeta } from '@kubernetes/client-node'
 import { Controller } from './controller.ts'
@@ -23,7 +23,7 @@ export class Operator extends Controller<Preview> {
     const { deletionTimestamp, finalizers = [] } = preview.metadata
     if (deletionTimestamp !== undefined) {
       await this.enter(preview, {})
-      // The pod goes with its owner.
+      // The garbage collector deletes the pod along with its owner.
       return this.#hold(
         preview,
         finalizers.filter(name => name !== finalizer)
@@ -34,18 +34,18 @@ export class Operator extends Controller<Preview> {
     await this.enter(preview, { [preview.metadata.name]: imageOf(preview) })
   }
 
-  /** One pod, whose name follows from the preview's: there cannot be two. */
+  /** The pod's name is derived from the Preview's name, so there can never be two pods. */
   async run(preview: Preview): Promise<void> {
     await this.apply(podOf(preview), 'previews')
   }
 
-  /** Each preview is the manager of its own line, and of no other. */
+  /** Each Preview uses its own field manager, so it owns only its own entry. */
   async enter({ metadata: { name, namespace } }: Preview, data: Record<string, string>): Promise<void> {
     const directory = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'directory', namespace }, data }
     await this.apply(directory, `preview-${name}`)
   }
 
-  /** Only as it was read: somebody else may have a finalizer there, too. */
+  /** Sets the finalizers. The resourceVersion prevents overwriting a finalizer that another client just added. */
   async #hold({ metadata }: Preview, finalizers: string[]): Promise<void> {
     const { name, namespace, resourceVersion } = metadata
     const change = { ...previews, metadata: { name, namespace, resourceVersion, finalizers } }

@@ -1,4 +1,4 @@
-# A Preview runs one build of a repository, so that people can look at it.
+# A Preview runs one build of a repository, so that people can review it.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -28,7 +28,7 @@ spec:
               x-kubernetes-validations:
                 - { rule: self.tag != 'latest', message: "name a build: tomorrow latest is another" }
                 - { rule: self.repository == oldSelf.repository, message: another repository is another preview }
-    # How it began: both in one field. The operator's webhook converts.
+    # The old version has the repository and tag in one field. The operator's webhook converts it.
     - name: v1alpha1
       served: true
       storage: false

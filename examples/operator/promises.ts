@@ -1,4 +1,4 @@
-// Promises: what the operator is for, as functions of what the cluster holds at one moment. Each says what is wrong, or nothing.
+// The operator's invariants. Each is a function of the cluster's state at one moment, and returns an error message or nothing.
 
 import type { Moment, Promised } from 'kabuki'
 import { previewLabel } from './operator.ts'
@@ -14,7 +14,7 @@ const twice: Promised = now => {
   return name && `${name} has ${names.filter(other => other === name).length} pods`
 }
 
-/** Remembers what it saw: it is asked about every moment, in their order. */
+/** This check keeps state. That works because it is called for every moment, in order. */
 const forgotten = (): Promised => {
   const listed = new Set<string>()
   return now => {

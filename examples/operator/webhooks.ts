@@ -1,4 +1,4 @@
-// Webhooks: what the API server asks the operator: to convert Previews between their versions, and who asked for one.
+// The operator's webhooks. One converts Previews between versions, and the other records who requested a Preview.
 
 import { createServer, type Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 export interface Certificate {
   readonly cert: string
   readonly key: string
-  /** By whom the API server knows it. */
+  /** The CA certificate that the API server uses to verify the webhook. */
   readonly ca: string
 }
 
@@ -63,7 +63,7 @@ function marked({ userInfo: { username }, object }: Admission): object {
   return { allowed: true, patchType: 'JSONPatch', patch: Buffer.from(JSON.stringify(patch)).toString('base64') }
 }
 
-/** What tells the API server of them: a change of the definition, and an object of its own. */
+/** Returns the objects that register the webhooks: a patch for the CRD, and a MutatingWebhookConfiguration. */
 export function webhookObjects(server: Server, { ca }: Certificate) {
   const clientConfig = { url: `https://127.0.0.1:${(server.address() as AddressInfo).port}/`, caBundle: Buffer.from(ca).toString('base64') }
   const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } }

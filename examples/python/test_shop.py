@@ -1,4 +1,4 @@
-"""A test of manifests by the official client, which finds the cluster by KUBECONFIG:
+"""Tests the manifests with the official Python client, which reads KUBECONFIG. Run it with:
 
 pip install kubernetes pytest
 npx kabuki up -- pytest

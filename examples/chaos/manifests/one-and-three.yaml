@@ -1,4 +1,5 @@
-# The same web server, which takes 3 s to get ready: once alone, and three times with a budget.
+# Two Deployments of a web server that takes 3 s to become ready:
+# one has a single replica, the other has three and a PodDisruptionBudget.
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: one }
