@@ -1,38 +1,49 @@
-// report: a test run in few lines: one for every file that passed, and at the end everything about what failed.
+// Runs a Node program that writes TAP, and summarizes it: a line for each test file, and at the end the details of every failure.
+// Failures come last because a truncated log keeps its end. The exit code is 0 if the run finished and all tests passed.
 //
-// Reads TAP on its standard input. A log that is cut off somewhere keeps its end: what failed must stand there. Its exit code is 0 if all
-// tests ran and passed.
+// A skipped test counts as a missing prerequisite, unless its reason is one of `byDesign`. Missing prerequisites are listed. In CI they
+// also fail the run, except those that match the regular expression in KABUKI_MAY_SKIP.
 
+import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
-const linesMax = 40 // Of one failure.
-const failures = []
-const names = [] // Of the subtests we are in, by depth.
-let telling // The failure whose diagnostics are being read.
-let isWhole = false // Tap counts at its end.
+const byDesign = /^only in test:long$|^not chosen$|^this host cannot |lacks the capability /
+const { CI, KABUKI_MAY_SKIP } = process.env
+const isRequired = reason => Boolean(CI) && !(KABUKI_MAY_SKIP && new RegExp(KABUKI_MAY_SKIP).test(reason))
 
-for await (const line of createInterface({ input: process.stdin })) {
-  if (line.startsWith('# { total: ')) isWhole = true
+const linesPerFailureMax = 40
+const failures = []
+const missing = new Set()
+const names = [] // The enclosing subtests, by depth.
+let diagnosed // The failure whose diagnostics are being read.
+let isFinished = false
+
+const tests = spawn(process.execPath, process.argv.slice(2), { stdio: ['ignore', 'pipe', 'inherit'] })
+for await (const line of createInterface({ input: tests.stdout })) {
+  if (line.startsWith('# { total: ')) isFinished = true
   const depth = (line.length - line.trimStart().length) >> 2
   const subtest = /^ *# Subtest: (.*)$/.exec(line)
   const failure = /^ *not ok \d+ -? ?(.*?)( # time=.*)?$/.exec(line)
+  const [, skipped] = /^ *ok \d+ .*# SKIP ?(.*)$/.exec(line) ?? []
+  if (skipped !== undefined && !byDesign.test(skipped)) missing.add(skipped)
   if (subtest !== null) {
     names.length = depth
     names[depth] = subtest[1]
   } else if (failure !== null) {
     const path = [...names.slice(0, depth), failure[1]].join(' > ')
-    telling = [path]
-    // What holds a failure fails with it, and has nothing to add.
-    if (!failures.some(([inner]) => inner.startsWith(`${path} > `))) failures.push(telling)
-  } else if (telling !== undefined) {
-    telling.push(line)
-    if (line.trim() === '...') telling = undefined
+    diagnosed = [path]
+    // A parent fails with its subtest, and adds no information.
+    if (!failures.some(([inner]) => inner.startsWith(`${path} > `))) failures.push(diagnosed)
+  } else if (diagnosed !== undefined) {
+    diagnosed.push(line)
+    if (line.trim() === '...') diagnosed = undefined
   }
-  if (depth === 0 ? !/^(# Subtest|TAP version|1\.\.|$)/.test(line) && telling === undefined : failure !== null) console.log(line)
+  const isOfTop = depth === 0 && !/^(# Subtest|TAP version|1\.\.|$)/.test(line) && diagnosed === undefined
+  if (isOfTop || failure !== null || /^ +ok \d+ - dist\/test\//.test(line)) console.log(line)
 }
 
-if (failures.length > 0) {
-  const shown = failures.map(lines => lines.slice(0, linesMax).join('\n'))
-  console.log(`\nWhat failed:\n\n${shown.join('\n\n')}\n`)
-}
-process.exitCode = isWhole && failures.length === 0 ? 0 : 1
+const allowed = [...missing].filter(reason => !isRequired(reason))
+if (allowed.length > 0) console.log(`\nSkipped for missing prerequisites:\n${allowed.map(reason => `- ${reason}`).join('\n')}`)
+for (const reason of missing) if (isRequired(reason)) failures.push([`a prerequisite is missing: ${reason}`])
+if (failures.length > 0) console.log(`\nWhat failed:\n\n${failures.map(lines => lines.slice(0, linesPerFailureMax).join('\n')).join('\n\n')}\n`)
+process.exitCode = isFinished && failures.length === 0 ? 0 : 1

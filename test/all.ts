@@ -1,38 +1,62 @@
-// All: runs every test file, or those below the paths that it is told, and writes TAP, which `npm test` sums up.
+// Runs test files and writes TAP, which .ci/report.mjs summarizes. A failure never stops the run.
 //
-// The tests of a folder share a process (`shelves`), others have one of their own. `tap` alone could start them too, but it loads hooks into
-// every Node, for a coverage that nobody asks for. That takes a process longer than most files have to do.
+//   all.js [PATH…]          the tests of `npm test`, or those whose path below `test` starts with a PATH
+//   all.js --long [PART…]   the parts of `npm run test:long` (parts.ts)
+//   all.js --parts          the names of those parts, as JSON
+//
+// The `tap` command could start the files too, but it loads coverage hooks into every Node process, which takes longer than most files do.
 
 import { fileURLToPath } from 'node:url'
-import t from 'tap'
+import { parseArgs } from 'node:util'
 import { node } from './e2e/cluster.js'
-import { filesOf, ownProcess } from './shelves/shelf.js'
+import { hasLongTests, partOf, parts } from './parts.js'
 
-const lanes = 3 // One more than the cores of a small machine: files that start clusters wait a third of their time.
+const { values, positionals: chosen } = parseArgs({
+  options: { long: { type: 'boolean' }, parts: { type: 'boolean' } },
+  allowPositionals: true
+})
+const names = parts.map(({ name }) => name)
+if (values.parts) {
+  console.log(JSON.stringify(names))
+  process.exit()
+}
+
+const { default: t } = await import('tap')
+const { filesOf, ownProcess } = await import('./shelves/shelf.js')
 const timeoutMs = 1_200_000
 
-const chosen = process.argv.slice(2)
-const files = filesOf(['shelves/', ...ownProcess]).filter(file => chosen.length === 0 || chosen.some(path => file.startsWith(path)))
-const waits = (file: string): boolean => /^(docs|e2e|kubernetes)\//.test(file)
-const waiting = files.filter(waits)
-const busy = files.filter(file => !waits(file))
+function run(test, files: readonly string[], lanes: number, variables = {}): void {
+  const [command, ...words] = node
+  const env = { ...process.env, TAP_TIMEOUT: String(timeoutMs / 1000), ...variables }
+  test.jobs = lanes
+  if (files.length === 0) test.fail('no test file matches')
+  for (const file of files) {
+    const args = [...words, fileURLToPath(new URL(file, import.meta.url))]
+    test.spawn(command, args, { buffered: true, env, timeout: timeoutMs }, `dist/test/${file}`)
+  }
+}
 
-/** Evenly, so that files that wait have busy ones beside them all the time. */
-const spread = (files: readonly string[]) => files.map((file, at) => ({ file, place: (at + 0.5) / files.length }))
-/** These are long, and last by their names. At the end they would run beside idle cores. */
-const startsFirst = (file: string): boolean => /^(e2e\/workloads|zoo\/)/.test(file)
-const order = [...spread(waiting), ...spread(busy)]
-  .map(({ file, place }) => ({ file, place: startsFirst(file) ? 0 : place }))
-  .sort((a, b) => a.place - b.place)
+/** Spreads both sorts of file evenly, so that files that mostly wait always run next to busy ones. */
+function interleaved(files: readonly string[]): string[] {
+  const waits = (file: string): boolean => /^(docs|e2e|kubernetes)\//.test(file)
+  // These are slow and last by name. At the end they would leave a core idle.
+  const startsFirst = (file: string): boolean => /^(e2e\/workloads|zoo\/)/.test(file)
+  return [files.filter(waits), files.filter(file => !waits(file))]
+    .flatMap(sort => sort.map((file, at) => ({ file, place: startsFirst(file) ? 0 : (at + 0.5) / sort.length })))
+    .sort((a, b) => a.place - b.place)
+    .map(({ file }) => file)
+}
 
 t.setTimeout(0)
-t.jobs = lanes
-const [command, ...words] = node
-const env = { ...process.env, TAP_TIMEOUT: String(timeoutMs / 1000) }
-for (const { file } of order)
-  t.spawn(
-    command,
-    [...words, fileURLToPath(new URL(file, import.meta.url))],
-    { buffered: true, env, timeout: timeoutMs },
-    `dist/test/${file}`
-  )
+if (values.long) {
+  const files = filesOf([''], ['shelves/']).filter(hasLongTests)
+  for (const name of chosen.length === 0 ? names : chosen) {
+    const part = parts.find(part => part.name === name)
+    const own = files.filter(file => partOf(file) === part)
+    if (part === undefined) t.fail(`there is no part "${name}": use ${names.join(', ')}`)
+    else await t.test(name, { timeout: 0 }, async t => run(t, own, part.lanes, { KABUKI_LONG: '1' }))
+  }
+} else {
+  const files = filesOf(['shelves/', ...ownProcess]).filter(file => chosen.length === 0 || chosen.some(path => file.startsWith(path)))
+  run(t, interleaved(files), 3) // One more than a small machine's cores: files that start clusters wait a third of the time.
+}

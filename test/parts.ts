@@ -1,0 +1,46 @@
+// The parts of `npm run test:long`. Each takes at most 15 minutes on 2 cores.
+//
+// A test file belongs to test:long if it imports `long.ts`, directly or through a helper. It runs in the first part that matches its path.
+// The last part matches everything, so no file can be left out.
+
+import { readFileSync } from 'node:fs'
+
+interface Part {
+  readonly name: string
+  readonly files: RegExp
+  /** How many files run at a time. */
+  readonly lanes: number
+}
+
+export const parts: readonly Part[] = [
+  { name: 'seeds', files: /^(proof\/search|runtime\/sim|store\/raft)\//, lanes: 2 },
+  { name: 'zoo', files: /^zoo\//, lanes: 1 },
+  { name: 'planted', files: /^e2e\/planted/, lanes: 1 },
+  { name: 'explore', files: /^(e2e|docs)\/explore/, lanes: 1 },
+  { name: 'faults', files: /^(faults\/|e2e\/(fault|api-faults|pod-traffic))/, lanes: 3 },
+  { name: 'chaos', files: /^(e2e\/(chaos|story|experiments)|docs\/chaos|proof\/experiment)/, lanes: 3 },
+  { name: 'containers', files: /^(containers\/|e2e\/(containers|real-pod|namespaces|own-images|programs))/, lanes: 2 },
+  { name: 'machines', files: /^e2e\/(advertised|joining|lab|own-components|three-kabukis)/, lanes: 2 },
+  { name: 'real-nodes', files: /^e2e\/real-nodes/, lanes: 1 },
+  { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watchers))/, lanes: 2 },
+  { name: 'full-store', files: /^e2e\/full-store/, lanes: 1 },
+  { name: 'dashboard', files: /^(page\/|e2e\/page|docs\/lessons)/, lanes: 2 },
+  { name: 'package', files: /^(docs\/|system\/|e2e\/(package|examples|envtest))/, lanes: 2 },
+  { name: 'other', files: /^/, lanes: 3 }
+]
+
+export const partOf = (file: string): Part => parts.find(({ files }) => files.test(file)) as Part
+
+const root = new URL('./', import.meta.url)
+const long = new URL('long.js', root).href
+
+/** `file` is a compiled file's path below `test`. */
+export function hasLongTests(file: string): boolean {
+  const reached = new Set([new URL(file, root).href])
+  for (const url of reached)
+    for (const [, path] of readFileSync(new URL(url), 'utf8').matchAll(/^import .*['"](\.[^'"]+\.js)['"];?$/gm)) {
+      const { href } = new URL(path, url)
+      if (href.startsWith(root.href)) reached.add(href)
+    }
+  return reached.has(long)
+}
