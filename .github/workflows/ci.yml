@@ -1,4 +1,4 @@
-# CI: what a change must pass: lint, build and test on every version of Node we run on, and the same runs from the same seeds on all.
+# Every change must pass lint and tests on each supported Node, and the same seeds must give the same traces on all of them.
 name: ci
 
 on:
@@ -15,7 +15,7 @@ concurrency:
 
 jobs:
   test:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     strategy:
       fail-fast: false
@@ -23,22 +23,45 @@ jobs:
         node: [20, 22, 24]
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: ./.github/actions/setup
         with:
-          node-version: ${{ matrix.node }}
-          cache: npm
-      - run: npm ci
+          node: ${{ matrix.node }}
       - run: npm run lint
-      - run: npm test
+      # Some tests mount disks, bind low ports or switch to another user.
+      - run: sudo -E env "PATH=$PATH" npm test
       - run: node dist/bundle/kabuki.js sim --workload all --seeds 20 -o json | grep traceHash > hashes-${{ matrix.node }}.txt
       - uses: actions/upload-artifact@v4
         with:
           name: hashes-${{ matrix.node }}
           path: hashes-${{ matrix.node }}.txt
 
+  dashboard:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: npm run test:long -- dashboard
+
+  # The unit and simulation tests. Those that need Linux skip themselves. This job has not run yet, so it does not block a change.
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 30
+    continue-on-error: true
+    env:
+      KABUKI_MAY_SKIP: .
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+          cache: npm
+      - run: npm ci --ignore-scripts
+      - run: npm test -- shelves/
+
   same:
     needs: test
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     steps:
       - uses: actions/download-artifact@v4
         with:

@@ -1,0 +1,89 @@
+# The checks that are too slow for every change: test:long, conformance, the comparison with upstream, a seed search and coverage.
+name: scheduled
+
+on:
+  schedule:
+    - cron: '17 3 * * 1'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  parts:
+    runs-on: ubuntu-24.04
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: npm run build
+      - id: list
+        run: echo "names=$(node dist/test/all.js --parts)" >> "$GITHUB_OUTPUT"
+
+  long:
+    needs: parts
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
+    env:
+      # The lab's real nodes need cgroup v1, which hosted runners do not have.
+      KABUKI_MAY_SKIP: cgroup v1
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+        with:
+          upstream: true
+      - run: sudo -E env "PATH=$PATH" npm run test:long -- ${{ matrix.part }}
+
+  upstream:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        minor: ['1.34', '1.35', '1.36', '1.37']
+        check: [conformance]
+        include:
+          - { minor: '1.34', check: compare }
+          - { minor: '1.37', check: compare }
+    env:
+      KABUKI_KUBERNETES_VERSION: ${{ matrix.minor }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - name: Download upstream's programs
+        run: |
+          release="https://dl.k8s.io/release/$(curl -fsSL https://dl.k8s.io/release/stable-${{ matrix.minor }}.txt)"
+          for archive in test server; do
+            curl -fsSL "$release/kubernetes-$archive-linux-amd64.tar.gz" | tar xz -C "$RUNNER_TEMP"
+          done
+          echo "$RUNNER_TEMP/kubernetes/server/bin" >> "$GITHUB_PATH"
+          sudo apt-get install -y --no-install-recommends etcd-server
+      - if: matrix.check == 'conformance'
+        run: sudo -E env "PATH=$PATH" npm run conformance -- "$RUNNER_TEMP/kubernetes/test/bin/e2e.test"
+      - if: matrix.check == 'compare'
+        run: npm run compare -- --seed ${{ github.run_number }}
+
+  search:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: npm run search -- --seeds 4000 --twice 400
+
+  coverage:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: sudo -E env "PATH=$PATH" npm run coverage
+      - uses: actions/upload-artifact@v4
+        with:
+          name: coverage
+          path: dist/coverage
