@@ -8,6 +8,7 @@ import { camelCase, catalogue } from '../../lib/faults/index.js'
 import { versionVariable } from '../../lib/kubernetes/gates/index.js'
 import { defaultShape } from '../../lib/plan/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
+import { zooPage } from '../zoo/table.js'
 import { commandsPage } from './commands.js'
 
 const read = (path: string): string => readFileSync(path, 'utf8')
@@ -38,6 +39,11 @@ t.test('docs/reference/commands.md is what the program says', async t => {
   t.equal(read('docs/reference/commands.md'), page, 'it is current; `npm run docs` writes it anew')
   for (const flag of ['--twice', '--history', '--oidc-ca-file'])
     t.ok(page.includes(`| \`${flag} `), `${flag}, which is loaded late or hidden`)
+})
+
+t.test('docs/contributing/zoo.md lists the planted bugs', async t => {
+  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/contributing/zoo.md', zooPage())
+  t.equal(read('docs/contributing/zoo.md'), zooPage(), 'it is current; `npm run docs` generates it')
 })
 
 // startCluster ---------------------------------------------------------------------------------------

@@ -12,7 +12,6 @@ import { type Habitat, habitats, type runners } from './habitats.js'
 import { type Hunt, hunt } from './hunt.js'
 import { zoo } from './index.js'
 import { bundleRunner, filesOf, mutated } from './mutant.js'
-import { lineOf } from './table.js'
 
 const lanes = 2
 const controlSeeds = { raft: 100, talk: 20, store: 4, lease: 10, auth: 6, cluster: 1 }
@@ -63,13 +62,6 @@ t.test('an animal says who it is and how soon it is caught', async t => {
     t.ok(caught.seeds > 0 && seedsMax >= (margin * caught.of) / caught.seeds, `${name}: its bound is ${margin} times what it takes`)
     t.ok(caughtBy.length > 0, `${name}: somebody is expected to notice`)
   }
-})
-
-t.test('docs/contributing/zoo.md has them all, as they are', async t => {
-  const lines = new Set(readFileSync('docs/contributing/zoo.md', 'utf8').split('\n'))
-  for (const animal of zoo) t.ok(lines.has(lineOf(animal)), `docs/contributing/zoo.md needs this line:\n${lineOf(animal)}`)
-  const rows = [...lines].filter(line => line.startsWith('| ') && !line.startsWith('| animal') && !line.startsWith('| habitat'))
-  t.equal(rows.length, zoo.length + Object.keys(habitats).length, 'and nothing else')
 })
 
 t.test('no bug that was planted gets past the checkers', { timeout: 900_000 }, async t => {
