@@ -105,7 +105,7 @@ t.test('figures that no run shows are those of the code', t => {
 })
 
 t.test('links open views that there are', t => {
-  const files = readdirSync(views).filter(name => name.endsWith('.tsx'))
+  const files = readdirSync(views, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.tsx'))
   const known = files.flatMap(name => /: View = \{ name: '(\w+)'/.exec(readFileSync(join(views, name), 'utf8'))?.[1] ?? [])
   for (const { name, blocks } of lessons)
     for (const { link = '', line } of blocks) {

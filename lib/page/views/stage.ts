@@ -4,10 +4,10 @@ import { healthOf } from '../../kubernetes/health/index.js'
 import { addTo } from '../../runtime/std/index.js'
 import type { ActorRecord, TracedObject } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
-import { isNodeReady } from './happenings.js'
 import { hasLeft, type Leading, leadersAt } from './leaders.js'
 import { actorIn, byNumber, counted, isOutside, listed, machineOf } from './naming.js'
-import { factsInWords, isOwn } from './own-actors.js'
+import { isNodeReady } from './story/happenings.js'
+import { factsInWords, isOwn } from './story/own-actors.js'
 
 export interface StageModel {
   /** Machines of the control plane. */

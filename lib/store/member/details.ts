@@ -1,4 +1,4 @@
-// Details: what a member tells an onlooker in the simulator after each turn. lib/page/views/raft-members.ts reads it.
+// Details: what a member tells an onlooker in the simulator after each turn. lib/page/views/raft/raft-members.ts reads it.
 
 import type { Details } from '../../runtime/actor/index.js'
 import type { Replica } from './replica.js'

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { conclusionOf } from '../../../lib/io/http/index.js'
 import { containersOf, LogLines, logLinesMax, refusalIn, shellEndIn } from '../../../lib/page/views/index.js'
-import { logLengthMax, logLineLengthMax } from '../../../lib/page/views/log-lines.js'
+import { logLengthMax, logLineLengthMax } from '../../../lib/page/views/objects/log-lines.js'
 
 t.test('the containers of a pod, the default one first', async t => {
   const crashing = { name: 'app', restartCount: 2, state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated: {} } }

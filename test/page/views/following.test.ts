@@ -4,7 +4,7 @@ import t from 'tap'
 import { Chronicle } from '../../../lib/page/chronicle/index.js'
 import { Playground } from '../../../lib/page/playground/index.js'
 import { campaignsIn, chainOf, makerOf, saying, stepsOf } from '../../../lib/page/views/index.js'
-import { membersAt } from '../../../lib/page/views/members.js'
+import { membersAt } from '../../../lib/page/views/raft/members.js'
 import { cast, web } from '../playground/cast.js'
 
 const second = 1_000_000

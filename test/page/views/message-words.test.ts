@@ -1,8 +1,8 @@
 // Message words: what a message says, from the little that a trace keeps of it.
 
 import t from 'tap'
-import { apiCallIn, keyOfCall } from '../../../lib/page/views/api-call.js'
 import { chainOf, saying, stepsOf } from '../../../lib/page/views/index.js'
+import { apiCallIn, keyOfCall } from '../../../lib/page/views/messages/api-call.js'
 import { chronicleOf, message, raft } from './talk.js'
 
 t.test('what is asked of the apiserver', async t => {

@@ -2,7 +2,6 @@
 
 import t from 'tap'
 import { Chronicle } from '../../../lib/page/chronicle/index.js'
-import { cutsSentence } from '../../../lib/page/views/cuts.js'
 import {
   acquaint,
   counted,
@@ -20,6 +19,7 @@ import {
   stageAt,
   windowWith
 } from '../../../lib/page/views/index.js'
+import { cutsSentence } from '../../../lib/page/views/story/cuts.js'
 
 const actor = (atUs, address, facts = {}, more = {}) => {
   const kind = address.split('/')[1]

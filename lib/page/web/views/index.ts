@@ -2,18 +2,18 @@
 
 import type { Source } from '../source.js'
 import { later } from './later.js'
-import { messages } from './messages.js'
+import { messages } from './messages/messages.js'
 import type { View } from './view.js'
 
 const views: readonly View[] = [
   messages,
-  later('raft', 'Raft', async () => (await import('./raft.js')).raft),
-  later('objects', 'Objects', async () => (await import('./objects.js')).objects),
-  later('scheduling', 'Scheduling', async () => (await import('./scheduling.js')).scheduling),
-  later('watches', 'Watches', async () => (await import('./watches.js')).watches),
-  later('load', 'Load', async () => (await import('./load.js')).load),
-  later('faults', 'Faults', async () => (await import('./faults.js')).faults),
-  later('experiments', 'Experiments', async () => (await import('./experiments.js')).experiments)
+  later('raft', 'Raft', async () => (await import('./raft/raft.js')).raft),
+  later('objects', 'Objects', async () => (await import('./objects/objects.js')).objects),
+  later('scheduling', 'Scheduling', async () => (await import('./scheduling/scheduling.js')).scheduling),
+  later('watches', 'Watches', async () => (await import('./watches/watches.js')).watches),
+  later('load', 'Load', async () => (await import('./load/load.js')).load),
+  later('faults', 'Faults', async () => (await import('./faults/faults.js')).faults),
+  later('experiments', 'Experiments', async () => (await import('./experiments/experiments.js')).experiments)
 ]
 
 /** The others are of Kubernetes. */

@@ -1,0 +1,104 @@
+// Lanes: which actors have a line in the diagram, and in which order.
+//
+// Guarantee: the order of two lines depends on their names alone, so it is the same at every moment and in every span.
+//
+// Where there is no room for all, the quietest of each machine share a line, and if that is not enough, the quietest lines of all share one. So do
+// those of whom there are more than lines, such as a thousand kubelets, but for who says much more than they: a few of them would stand for nothing.
+
+import { addTo } from '../../../runtime/std/index.js'
+import { actorIn, byNumber, isOutside, machineOf } from '../naming.js'
+
+export interface Lane {
+  /** An actor's address, a machine, or `othersKey`. */
+  readonly key: string
+  readonly machine: string
+  /** More than one: they share it. */
+  readonly actors: readonly string[]
+}
+
+export const othersKey = 'others'
+
+/** How many messages each actor sent or was sent. */
+export type Talk = ReadonlyMap<string, number>
+
+/** `kept`: who has a line of its own whatever it says. `before`: the keys of the lines that stand. */
+export function lanesOf(talk: Talk, kept: ReadonlySet<string>, lanesMax: number, before: readonly string[] = []): Lane[] {
+  const spoken = new Map([...[...kept].map(actor => [actor, 0] as const), ...talk])
+  return folded(spoken, kept, lanesMax, new Set(before)).sort(fromTop)
+}
+
+// Order -------------------------------------------------------------------------------------------------------
+
+/** As a request goes, so that arrows are short: from clients and nodes to the apiserver, to its store, to the other stores. */
+const fromTop = (a: Lane, b: Lane): number =>
+  machineRank(a.machine) - machineRank(b.machine) || byNumber(a.machine, b.machine) || actorRank(a) - actorRank(b) || byNumber(a.key, b.key)
+
+const machineRank = (machine: string): number =>
+  isOutside(machine) ? 0 : machine === othersKey ? 2 : /^(m\d-)?control-\d/.test(machine) ? 3 : 1
+
+const lastActors = ['apiserver:http', 'apiserver', 'store']
+
+const actorRank = ({ key, machine }: Lane): number => (key === machine ? -2 : lastActors.indexOf(actorIn(key)))
+
+// Folding -----------------------------------------------------------------------------------------------------
+
+const standingWorth = 4 // Who has a line gives way only to somebody who speaks so many times as much.
+
+const loudMin = 8 // Times as much as those of its kind on average.
+
+/** Of whom there are more than lines, without those few that say much more than the others: many of these come and go. */
+function crowdIn(spoken: Talk, kept: ReadonlySet<string>, lanesMax: number): Set<string> {
+  const kinds = new Map<string, string[]>()
+  for (const actor of spoken.keys()) addTo(kinds, actorIn(actor), actor)
+  const said = (actor: string): number => spoken.get(actor) ?? 0
+  const crowd = new Set<string>()
+  for (const alike of kinds.values()) {
+    if (alike.length <= lanesMax) continue
+    const average = alike.reduce((sum, actor) => sum + said(actor), 0) / alike.length
+    const loud = alike.filter(actor => said(actor) >= average * loudMin)
+    const own = new Set([...kept, ...(loud.length <= lanesMax / 2 ? loud : [])])
+    for (const actor of alike) if (!own.has(actor)) crowd.add(actor)
+  }
+  return crowd
+}
+
+function folded(spoken: Talk, kept: ReadonlySet<string>, lanesMax: number, stands: ReadonlySet<string>): Lane[] {
+  const lanes = new Map<string, Lane>()
+  const crowd = crowdIn(spoken, kept, lanesMax)
+  const room = crowd.size === 0 ? lanesMax : lanesMax - 1
+  for (const actor of [...spoken.keys()].sort())
+    if (!crowd.has(actor)) lanes.set(actor, { key: actor, machine: machineOf(actor), actors: [actor] })
+  const said = ({ key, actors }: Lane): number =>
+    actors.reduce((sum, actor) => sum + (spoken.get(actor) ?? 0), 0) * (stands.has(key) ? standingWorth : 1)
+  const quietFirst = (): Lane[] =>
+    [...lanes.values()]
+      .filter(({ actors }) => !actors.some(actor => kept.has(actor)))
+      .sort((a, b) => said(a) - said(b) || (a.key < b.key ? -1 : 1))
+  // The quietest of a machine share one line; one alone saves nothing.
+  const waiting = new Map<string, Lane>()
+  for (const lane of quietFirst()) {
+    if (lanes.size <= room) break
+    const { machine, key } = lane
+    const other = lanes.get(machine) ?? waiting.get(machine)
+    if (other === undefined) waiting.set(machine, lane)
+    else {
+      lanes.delete(other.key)
+      lanes.delete(key)
+      lanes.set(machine, { key: machine, machine, actors: [...other.actors, ...lane.actors] })
+    }
+  }
+  const quiet = lanes.size <= room ? [] : quietFirst().slice(0, lanes.size - lanesMax + 1)
+  for (const { key } of quiet) lanes.delete(key)
+  const others = [...crowd, ...quiet.flatMap(({ actors }) => actors)]
+  if (others.length > 0) lanes.set(othersKey, { key: othersKey, machine: othersKey, actors: others })
+  return [...lanes.values()]
+}
+
+/** Who shares the line of all others: `997 kubelets`. */
+export function othersInWords({ actors }: Lane): string {
+  const counts = new Map<string, number>()
+  for (const actor of actors) counts.set(actorIn(actor), (counts.get(actorIn(actor)) ?? 0) + 1)
+  const [name = '', count = 0] = [...counts].sort((a, b) => b[1] - a[1])[0] ?? []
+  if (count < actors.length / 2 || count === 1) return 'others'
+  return `${count} ${name}s${count === actors.length ? '' : ' and others'}`
+}

@@ -1,0 +1,64 @@
+// Message names: what stands at a message's arrow. `message-words.ts` says the same in a sentence.
+
+import { type MessageRecord, type RaftWords, readRaftText } from '../../../runtime/trace/index.js'
+import { apiCallOf } from './api-call.js'
+import { isRaft, isResponse, keyWritten } from './message-words.js'
+
+const lengthMax = 34
+
+/** The name that says most first, then shorter ones for less room. A message that we do not know has its type, and what it holds. */
+export function namesOf(message: MessageRecord): readonly string[] {
+  const names = allNames(message).filter(name => name !== '')
+  const fitting = names.filter(name => name.length <= lengthMax)
+  return [...new Set(fitting.length > 0 ? fitting : names.slice(-1).map(name => `${name.slice(0, lengthMax - 1)}…`))]
+}
+
+const kindNames: Readonly<Record<string, string>> = {
+  open: 'watch',
+  opened: 'accepted',
+  credit: 'more',
+  down: 'gone',
+  lost: 'gone'
+}
+
+function allNames(message: MessageRecord): readonly string[] {
+  const { kind, type, text } = message
+  const call = apiCallOf(message)
+  if (call !== undefined) {
+    const what = `${call.verb} ${call.resource}`
+    return [call.part === '' ? what : `${what}/${call.part}`, what, call.verb]
+  }
+  if (isRaft(message)) return readRaftText(text).map(raftNames)[0] ?? ['log']
+  if (kind === 'answer' || isResponse(message))
+    return /^status (\d+), body/.exec(text)?.slice(1) ?? [text, text.split(',')[0] ?? '', 'answer']
+  if (kind === 'failure') return [`refused: ${/^code ([^,]*)/.exec(text)?.[1] ?? text}`, 'refused']
+  if (kind === 'items') return [/[A-Z]{5,} \w+/.exec(text)?.[0] ?? '', 'changes']
+  if (kind !== 'ask' && kind !== 'tell') return [kindNames[kind] ?? kind]
+  if (keyWritten(message) !== '') return [`write ${keyWritten(message).split('/')[0]}`, 'write']
+  return text === '' ? [type] : [`${type}: ${text}`, `${type}: ${text.split(',')[0]}…`, type]
+}
+
+function raftNames({ type, term, fields }: RaftWords): readonly string[] {
+  const isGranted = fields.granted === true
+  switch (type) {
+    case 'preVote':
+      return ['would you vote for me?', 'pre-vote?']
+    case 'vote':
+      return [`vote for me in term ${term}?`, 'vote for me?', 'vote?']
+    case 'preVoteResponse':
+      return [isGranted ? 'I would' : 'I would not', isGranted ? 'yes' : 'no']
+    case 'voteResponse':
+      return [isGranted ? 'yes' : 'no']
+    case 'append':
+      if (fields.entries === 0) return [`commit ${fields.commit}`]
+      return [fields.entries === 1 ? `entry ${Number(fields.prevIndex) + 1}` : `${fields.entries} entries`]
+    case 'appendResponse':
+      return fields.rejected === true ? ['entries missing', 'no'] : [`has ${fields.index}`]
+    case 'heartbeatResponse':
+      return [] // It says nothing, and would take the room of the heartbeat's name.
+    case 'timeoutNow':
+      return ['take over']
+    default:
+      return [type]
+  }
+}

@@ -1,0 +1,82 @@
+// Containers: those of a pod, as a choice for logs and a terminal; and how a shell in one ended, in words.
+
+import type { TracedObject } from '../../../runtime/trace/index.js'
+
+export interface Container {
+  readonly name: string
+  /** Its name, and its role unless that is the usual one. */
+  readonly title: string
+  /** Differs after each restart, and in another pod of the same name. */
+  readonly run: string
+  readonly isRunning: boolean
+  /** `running`, `waiting (CrashLoopBackOff)`, `exited with code 1 (Error)`. */
+  readonly state: string
+  readonly restarts: number
+  readonly hasPrevious: boolean
+}
+
+const roles = [
+  { spec: 'containers', status: 'containerStatuses', suffix: '' },
+  { spec: 'initContainers', status: 'initContainerStatuses', suffix: ' (init)' },
+  { spec: 'ephemeralContainers', status: 'ephemeralContainerStatuses', suffix: ' (debug)' }
+]
+
+interface State {
+  readonly running?: object
+  readonly waiting?: { readonly reason?: string }
+  readonly terminated?: { readonly exitCode: number; readonly reason?: string }
+}
+
+/** The first is the one that kubectl takes if none is named. */
+export function containersOf({ metadata, spec, status }: TracedObject): Container[] {
+  const all = roles.flatMap(role =>
+    ((spec?.[role.spec] ?? []) as readonly { readonly name: string }[]).map(({ name }): Container => {
+      const found = status?.[role.status]?.find((one: { readonly name: string }) => one.name === name)
+      const restarts = found?.restartCount ?? 0
+      return {
+        name,
+        title: name + role.suffix,
+        run: `${metadata.uid}/${restarts}`,
+        isRunning: found?.state?.running !== undefined,
+        state: stateInWords(found?.state ?? {}),
+        restarts,
+        hasPrevious: found?.lastState?.terminated !== undefined
+      }
+    })
+  )
+  const preferred = (metadata.annotations as Record<string, string> | undefined)?.['kubectl.kubernetes.io/default-container']
+  return all.sort((a, b) => Number(b.name === preferred) - Number(a.name === preferred))
+}
+
+function stateInWords({ running, waiting, terminated }: State): string {
+  if (running !== undefined) return 'running'
+  const reason = (terminated ?? waiting)?.reason
+  return (terminated === undefined ? 'waiting' : `exited with code ${terminated.exitCode}`) + (reason ? ` (${reason})` : '')
+}
+
+interface Status {
+  readonly status?: string
+  readonly message?: string
+  readonly details?: { readonly causes?: readonly { readonly reason?: string; readonly message?: string }[] }
+}
+
+/** The API server answers with a Status; kubelets and the page's server answer with a sentence. */
+function statusIn(text: string): Status {
+  try {
+    return { ...JSON.parse(text) }
+  } catch {
+    return { message: text.trim() }
+  }
+}
+
+/** `text`: the body of an answer that is no log and no shell. */
+export const refusalIn = (text: string): string => String(statusIn(text).message ?? text)
+
+/** `text`: what came on the error channel of `pods/exec`. */
+export function shellEndIn(text: string, { namespace, pod, container }: Record<'namespace' | 'pod' | 'container', string>): string {
+  const { status, message = text, details } = statusIn(text)
+  const code = status === 'Success' ? '0' : details?.causes?.find(({ reason }) => reason === 'ExitCode')?.message
+  if (code !== undefined) return `The shell exited with code ${code}.`
+  if (!message.includes('executable file not found')) return `There is no shell: ${message}`
+  return `This container has no shell. To add one beside it: kubectl debug -it -n ${namespace} ${pod} --target=${container} --image=busybox`
+}

@@ -1,0 +1,85 @@
+// Differences: what changed from one version of an object to the next, as short lines: `spec.replicas 3 → 5`.
+//
+// Entries of lists are told apart by what names them, as Kubernetes merges them; what changes with every beat of a heart is left out.
+
+import { isMap } from '../../../kubernetes/object/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
+
+export interface Difference {
+  readonly path: string
+  /** Empty: it was not there. */
+  readonly before: string
+  /** Empty: it is gone. */
+  readonly after: string
+}
+
+type Fields = Readonly<Record<string, unknown>>
+
+const namesOfEntries = ['type', 'name', 'uid', 'ip', 'key', 'containerPort', 'port']
+const beats = new Set(['resourceVersion', 'managedFields', 'lastHeartbeatTime', 'lastProbeTime', 'lastTransitionTime', 'lastUpdateTime'])
+const valueLengthMax = 80
+const depthMax = 12
+
+export function differences(before: unknown, after: unknown): Difference[] {
+  const found: Difference[] = []
+  compare('', before, after, found, 0)
+  return found
+}
+
+function compare(path: string, before: unknown, after: unknown, found: Difference[], depth: number): void {
+  if (before === after) return
+  if (depth < depthMax) {
+    if (isMap(before) && isMap(after)) return compareFields(path, before, after, found, depth)
+    if (Array.isArray(before) && Array.isArray(after)) {
+      const name = nameOfEntries([...before, ...after])
+      if (name !== undefined) return compareEntries(path, name, before, after, found, depth)
+      // Endpoints and the like have no name, and keep their places.
+      if (before.length === after.length && [...before, ...after].every(isMap))
+        return before.forEach((entry, at) => {
+          compare(`${path}[${at}]`, entry, after[at], found, depth + 1)
+        })
+    }
+  }
+  const difference = { path, before: textOf(before), after: textOf(after) }
+  if (difference.before !== difference.after) found.push(difference)
+}
+
+function compareFields(path: string, before: Fields, after: Fields, found: Difference[], depth: number): void {
+  const isCondition = path.includes('conditions[')
+  for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
+    // Its reason says it shorter.
+    if (isCondition && name === 'message' && before.reason !== after.reason) continue
+    if (!beats.has(name)) compare(path === '' ? name : `${path}.${name}`, getOwn(before, name), getOwn(after, name), found, depth + 1)
+  }
+}
+
+/** What all entries have and no two of them share. */
+function nameOfEntries(entries: readonly unknown[]): string | undefined {
+  if (entries.length === 0 || !entries.every(isMap)) return undefined
+  return namesOfEntries.find(name =>
+    entries.every(entry => typeof (entry as Fields)[name] === 'string' || typeof (entry as Fields)[name] === 'number')
+  )
+}
+
+function compareEntries(
+  path: string,
+  name: string,
+  before: readonly unknown[],
+  after: readonly unknown[],
+  found: Difference[],
+  depth: number
+): void {
+  const byName = (entries: readonly unknown[]): Map<string, unknown> =>
+    new Map(entries.map(entry => [String((entry as Fields)[name]), entry]))
+  const old = byName(before)
+  const now = byName(after)
+  for (const key of new Set([...old.keys(), ...now.keys()])) compare(`${path}[${key}]`, old.get(key), now.get(key), found, depth + 1)
+}
+
+/** A value in a few words: of an entry with a status that. */
+function textOf(value: unknown): string {
+  if (value === undefined || value === null) return ''
+  if (isMap(value) && typeof value.status === 'string') return [value.status, value.reason].filter(Boolean).join(', ')
+  const text = typeof value === 'string' ? value : JSON.stringify(value, (name, part) => (beats.has(name) ? undefined : part))
+  return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax - 1)}…` : text
+}

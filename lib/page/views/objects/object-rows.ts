@@ -1,0 +1,216 @@
+// Object rows: the objects as lines of a tree, of which only what is unfolded is worked out. What is not as asked for stands first.
+
+import { containerHealth, type Health, type Item, type Level, troubleOf } from '../../../kubernetes/health/index.js'
+import { nameOf, type Objects, type Part } from './objects.js'
+
+export type Grouping = 'workloads' | 'services' | 'nodes' | 'kinds'
+
+export interface Row {
+  /** Where it stands in the tree: one object may stand in several places. */
+  readonly id: string
+  readonly depth: number
+  /** Empty: a kind, or what is no object. */
+  readonly key: string
+  readonly kind: string
+  readonly name: string
+  readonly namespace: string
+  readonly level: Level
+  readonly text: string
+  readonly reason: string
+  /** Since when it is as it is; 0: not known. */
+  readonly atUs: number
+  /** How many lines it unfolds to. */
+  readonly partCount: number
+  readonly isOpen: boolean
+}
+
+export interface Wanted {
+  readonly grouping: Grouping
+  /** What somebody folded or unfolded, by id. */
+  readonly folds: ReadonlyMap<string, boolean>
+  /** Words that all must be in what is said of an object. */
+  readonly search: string
+  /** The name of one namespace, or one of `scopes`; default: all. */
+  readonly namespace?: string
+}
+
+/** No namespace can have these names. `own` is everything but what is in Kubernetes' own namespaces. */
+export const scopes = { all: '*', own: '+' } as const
+const systemNamespaces = ['kube-system', 'kube-public', 'kube-node-lease']
+
+type Filter = (item: Item) => boolean
+
+/** What has no namespace is left out when one is named. */
+function filterOf(wanted: string = scopes.all): Filter {
+  if (wanted === scopes.all) return () => true
+  if (wanted === scopes.own) return ({ object }) => !systemNamespaces.includes(object.metadata.namespace ?? '')
+  return ({ object }) => object.metadata.namespace === wanted
+}
+
+const openPartsMax = 12 // What has more begins folded.
+const order: Readonly<Record<Level, number>> = { bad: 0, waiting: 1, good: 1, over: 2 } // What starts does not jump when it has.
+
+export function rowsOf(objects: Objects, wanted: Wanted): Row[] {
+  const words = wanted.search.toLowerCase().split(/\s+/).filter(Boolean)
+  const isShown = filterOf(wanted.namespace)
+  if (words.length > 0) return found(objects, words, isShown)
+  const tree = new Tree(objects, wanted.folds)
+  if (wanted.grouping === 'workloads') tree.items(objects.workloads().filter(isShown), '', 0)
+  else if (wanted.grouping === 'nodes') tree.parts(objects.nodes(isShown), '', 0)
+  else if (wanted.grouping === 'services')
+    tree.parts(
+      objects.services().filter(({ item }) => isShown(item)),
+      '',
+      0
+    )
+  else tree.kinds(objects, isShown)
+  return tree.rows
+}
+
+/** Worst first, then by kind and name. */
+function sorted(items: readonly Item[]): Item[] {
+  const placed = items.map(item => ({ item, level: order[troubleOf(item).level], kind: item.object.kind, name: nameOf(item) }))
+  placed.sort((a, b) => a.level - b.level || compared(a.kind, b.kind) || compared(a.name, b.name))
+  return placed.map(({ item }) => item)
+}
+
+const compared = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
+
+class Tree {
+  readonly rows: Row[] = []
+  readonly #objects: Objects
+  readonly #folds: ReadonlyMap<string, boolean>
+
+  constructor(objects: Objects, folds: ReadonlyMap<string, boolean>) {
+    this.#objects = objects
+    this.#folds = folds
+  }
+
+  /** With what belongs to them, down to containers. */
+  items(items: readonly Item[], above: string, depth: number): void {
+    const isFew = items.length <= openPartsMax
+    for (const item of sorted(items)) {
+      const id = `${above}/${item.key}`
+      const partCount = item.owned.length + (item.object.kind === 'Pod' ? specsOf(item).length : 0)
+      const isOpen = this.#isOpen(id, partCount, isFew && item.object.kind !== 'Pod' && item.health.level !== 'over')
+      const row = rowOf(this.#objects, item, { id, depth, partCount, isOpen })
+      // Unfolded, what is wrong inside stands below it.
+      this.rows.push(isOpen ? { ...row, reason: troubleOf(item).item === item ? row.reason : '' } : withTrouble(row, item))
+      if (!isOpen) continue
+      this.items(item.owned, id, depth + 1)
+      for (const container of item.object.kind === 'Pod' ? containersOf(item) : [])
+        this.rows.push({ ...container, id: `${id}:${container.name}`, depth: depth + 1 })
+    }
+  }
+
+  parts(parts: readonly Part[], above: string, depth: number): void {
+    const byItem = new Map(parts.map(part => [part.item, part]))
+    for (const item of sorted([...byItem.keys()])) {
+      const { note, isBad, partCount, parts: below } = byItem.get(item) as Part
+      const id = `${above}/${item.key}`
+      const isOpen = this.#isOpen(id, partCount, parts.length <= openPartsMax)
+      const row = rowOf(this.#objects, item, { id, depth, partCount, isOpen })
+      // Below its node a pod need not say where it is.
+      const text = note === '' ? item.health.text : [row.text, note].filter(Boolean).join(', ')
+      this.rows.push({ ...row, level: isBad === true ? 'bad' : row.level, text })
+      if (isOpen) this.parts(below(), id, depth + 1)
+    }
+  }
+
+  kinds(objects: Objects, isShown: Filter): void {
+    for (const kind of objects.kinds()) {
+      const items = objects.ofKind(kind).filter(isShown)
+      if (items.length === 0) continue
+      const isOpen = this.#isOpen(kind, items.length, false)
+      const bad = items.filter(({ health }) => health.level === 'bad').length
+      const text = bad === 0 ? `${items.length}` : `${items.length}, ${bad} not as asked for`
+      const level = bad === 0 ? 'good' : 'bad'
+      this.rows.push({ ...nothing, id: kind, name: kind, level, text, partCount: items.length, isOpen })
+      if (!isOpen) continue
+      for (const item of sorted(items))
+        this.rows.push(rowOf(objects, item, { id: `${kind}/${item.key}`, depth: 1, partCount: 0, isOpen: false }))
+    }
+  }
+
+  #isOpen(id: string, partCount: number, isUsual: boolean): boolean {
+    return partCount > 0 && (this.#folds.get(id) ?? (isUsual && partCount <= openPartsMax))
+  }
+}
+
+const nothing = { depth: 0, key: '', kind: '', name: '', namespace: '', reason: '', atUs: 0, partCount: 0, isOpen: false } as const
+
+function rowOf(objects: Objects, item: Item, place: Pick<Row, 'id' | 'depth' | 'partCount' | 'isOpen'>): Row {
+  const { key, object, health, atUs } = item
+  const { id, depth, partCount, isOpen } = place
+  const { name, namespace = '' } = object.metadata
+  const node = object.kind === 'Pod' && health.level === 'good' ? object.spec?.nodeName : undefined
+  const text = node === undefined ? health.text : `${health.text} on ${node}`
+  const { level } = health
+  return { id, depth, key, kind: object.kind, name, namespace, level, text, reason: objects.reasonOf(item), atUs, partCount, isOpen }
+}
+
+/** Folded, it says what is wrong inside. */
+function withTrouble(row: Row, item: Item): Row {
+  const trouble = troubleOf(item)
+  if (trouble.item === item || trouble.level !== 'bad' || item.health.level === 'bad') return row
+  const { text, reason } = trouble.item.health
+  return { ...row, level: 'bad', reason: `${trouble.item.object.metadata.name} ${text}${reason === '' ? '' : `: ${reason}`}` }
+}
+
+const specsOf = ({ object: { spec } }: Item): readonly any[] => {
+  const { initContainers = [], containers = [] } = spec ?? {}
+  return initContainers.length === 0 ? containers : [...initContainers, ...containers]
+}
+
+function containersOf(item: Item): Omit<Row, 'id' | 'depth'>[] {
+  const { key, object, atUs } = item
+  const statuses: readonly any[] = [...(object.status?.initContainerStatuses ?? []), ...(object.status?.containerStatuses ?? [])]
+  return specsOf(item).map(({ name, image = '' }) => {
+    const status = statuses.find(found => found.name === name)
+    const health: Health = status === undefined ? { level: 'waiting', text: 'not started', reason: '' } : containerHealth(status)
+    const restarts = status?.restartCount > 0 ? `, started again ${status.restartCount} times` : ''
+    return { ...nothing, ...health, text: `${health.text}${restarts}, ${image}`, key, kind: 'Container', name, atUs }
+  })
+}
+
+function found(objects: Objects, words: readonly string[], isShown: Filter): Row[] {
+  const matches = objects.items.filter(item => {
+    if (!isShown(item)) return false
+    const text = textOf(item)
+    return words.every(word => text.includes(word))
+  })
+  const [told, others] = [true, false].map(is => matches.filter(({ object }) => (object.kind === 'Event') === is))
+  return [...sorted(others ?? []), ...sorted(told ?? [])].map(item =>
+    rowOf(objects, item, { id: item.key, depth: 0, partCount: 0, isOpen: false })
+  )
+}
+
+const texts = new WeakMap<object, string>()
+
+function textOf({ object, health }: Item): string {
+  let text = texts.get(object)
+  if (text !== undefined) return text
+  const { name, namespace = '', labels = {} } = object.metadata
+  const pairs = Object.entries(labels as Record<string, string>).map(([label, value]) => `${label}=${value}`)
+  text = [object.kind, `${namespace}/${name}`, ...pairs, health.text, health.reason].join(' ').toLowerCase()
+  texts.set(object, text)
+  return text
+}
+
+export interface Count {
+  readonly total: number
+  readonly bad: number
+  readonly waiting: number
+}
+
+/** Of what runs, and of what it runs on, how much is not as asked for: a broken Deployment is one, whatever it holds. */
+export const countsOf = (objects: Objects, namespace?: string): { readonly workload: Count; readonly node: Count } => ({
+  workload: countOf(objects.workloads().filter(filterOf(namespace))),
+  node: countOf(objects.ofKind('Node'))
+})
+
+function countOf(items: readonly Item[]): Count {
+  const levels = items.map(item => troubleOf(item).level)
+  const count = (level: Level): number => levels.filter(found => found === level).length
+  return { total: items.length, bad: count('bad'), waiting: count('waiting') }
+}

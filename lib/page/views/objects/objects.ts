@@ -1,0 +1,167 @@
+// Objects: the objects of the API at one moment, and what belongs to what: by owners, by Services, by nodes.
+//
+// It is made anew for each moment; what costs something, an object's health, is worked out once for each of its versions. Events are most of what
+// a large cluster has, and few look at them: they are put in order when somebody asks for them.
+
+import { type Item, isWorkload, itemOf, itemsOf } from '../../../kubernetes/health/index.js'
+import { matchesLabels, selectorOfMap } from '../../../kubernetes/object/index.js'
+import { addTo } from '../../../runtime/std/index.js'
+import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
+import { counted } from '../naming.js'
+
+export interface Part {
+  readonly item: Item
+  /** What it is to the one above it: `gets requests`. Empty: nothing to say. */
+  readonly note: string
+  /** That is not as it should be, whatever the object says of itself. */
+  readonly isBad?: boolean
+  /** How many it has, about: exactly they are known when they are asked for. */
+  readonly partCount: number
+  readonly parts: () => readonly Part[]
+}
+
+const eventsPrefix = 'events/'
+const lateUs = 1_000_000 // What an event told so long before an object changed is not why it is as it is.
+const noParts = { partCount: 0, parts: (): readonly Part[] => [] } as const
+
+export class Objects {
+  readonly #items: readonly Item[]
+  readonly #told: readonly ObjectRecord[] // Events.
+  #toldItems: readonly Item[] | undefined
+  readonly #byKey = new Map<string, Item>()
+  readonly #byUid: ReadonlyMap<string, Item>
+  readonly #byKind = new Map<string, Item[]>()
+  readonly #byNode = new Map<string, Item[]>()
+  readonly #slices = new Map<string, Item[]>() // By the Service they are of.
+  readonly #events = new Map<string, Item[]>() // By the uid of what they speak of.
+
+  constructor(records: readonly ObjectRecord[]) {
+    this.#told = records.filter(({ key }) => key.startsWith(eventsPrefix))
+    this.#byUid = itemsOf(records)
+    this.#items = [...this.#byUid.values()]
+    for (const item of this.#items) this.#put(item)
+  }
+
+  #put(item: Item): void {
+    const { key, object } = item
+    this.#byKey.set(key, item)
+    addTo(this.#byKind, object.kind, item)
+    if (object.kind === 'Pod' && object.spec?.nodeName) addTo(this.#byNode, object.spec.nodeName, item)
+    if (object.kind === 'EndpointSlice') addTo(this.#slices, serviceOf(object), item)
+  }
+
+  /** Events, which own nothing and have no owner. */
+  #eventItems(): readonly Item[] {
+    this.#toldItems ??= this.#told.flatMap(({ key, object, atUs }) => {
+      if (object === null) return []
+      const item = itemOf(key, object, atUs)
+      addTo(this.#events, (object.involvedObject ?? object.regarding)?.uid ?? '', item)
+      return [item]
+    })
+    return this.#toldItems
+  }
+
+  get items(): readonly Item[] {
+    return [...this.#items, ...this.#eventItems()]
+  }
+
+  get isEmpty(): boolean {
+    return this.#items.length + this.#told.length === 0
+  }
+
+  get(key: string): Item | undefined {
+    return key.startsWith(eventsPrefix) ? this.#eventItems().find(item => item.key === key) : this.#byKey.get(key)
+  }
+
+  ofKind(kind: string): readonly Item[] {
+    return kind === 'Event' ? this.#eventItems() : (this.#byKind.get(kind) ?? [])
+  }
+
+  kinds(): readonly string[] {
+    return [...this.#byKind.keys(), ...(this.#eventItems().length > 0 ? ['Event'] : [])].sort()
+  }
+
+  podsOn(node: string): readonly Item[] {
+    return this.#byNode.get(node) ?? []
+  }
+
+  /** What nobody owns and runs pods, or owns what does. */
+  workloads(): readonly Item[] {
+    return this.#items.filter(isWorkload)
+  }
+
+  /** What was said of an object in events, the last first. */
+  eventsOf(object: TracedObject): readonly TracedObject[] {
+    return this.#toldOf(object).map(event => event.object)
+  }
+
+  #toldOf({ kind, metadata }: TracedObject): readonly Item[] {
+    this.#eventItems()
+    const own = this.#events.get(metadata.uid ?? '') ?? []
+    // Kubelets call their node by its name, having no uid of it yet.
+    const all = kind === 'Node' && metadata.uid !== metadata.name ? [...own, ...(this.#events.get(metadata.name) ?? [])] : own
+    return [...all].sort((a, b) => b.atUs - a.atUs)
+  }
+
+  /** Why something is not as asked for: its condition's reason, else the last event, unless the object has changed long after it. */
+  reasonOf({ object, atUs, health: { level, reason } }: Item): string {
+    if (reason !== '' || level === 'good' || level === 'over') return reason
+    const [event] = this.#toldOf(object)
+    if (event === undefined || event.atUs < atUs - lateUs) return ''
+    return `${event.object.reason}: ${event.object.message ?? event.object.note ?? ''}`
+  }
+
+  /** Nodes, with the pods on them. */
+  nodes(isShown: (pod: Item) => boolean): readonly Part[] {
+    return this.ofKind('Node').map(item => {
+      const pods = this.podsOn(item.object.metadata.name).filter(isShown)
+      const note = pods.length === 0 ? '' : counted(pods.length, 'pod')
+      return { item, note, partCount: pods.length, parts: () => pods.map(pod => ({ item: pod, note: '', ...noParts })) }
+    })
+  }
+
+  /** Services, with the pods that they select: those in their EndpointSlices below these, the others beside them. */
+  services(): readonly Part[] {
+    return this.ofKind('Service').map(item => {
+      const slices = this.#slices.get(nameOf(item)) ?? []
+      const isBad = selects(item) && !slices.some(({ object }) => (object.endpoints ?? []).some(isReady))
+      const partCount = slices.length + (selects(item) ? 1 : 0)
+      return { item, note: isBad ? 'no pod gets its requests' : '', isBad, partCount, parts: () => this.#behind(item, slices) }
+    })
+  }
+
+  #behind(service: Item, slices: readonly Item[]): readonly Part[] {
+    const listed = new Set<Item>()
+    const parts = slices.map(slice => {
+      const pods = this.#endpoints(slice)
+      for (const { item } of pods) listed.add(item)
+      return { item: slice, note: counted((slice.object.endpoints ?? []).length, 'endpoint'), partCount: pods.length, parts: () => pods }
+    })
+    const others = this.#selected(service).filter(item => !listed.has(item))
+    return [...parts, ...others.map(item => ({ item, note: 'in no EndpointSlice', ...noParts }))]
+  }
+
+  #endpoints(slice: Item): readonly Part[] {
+    const endpoints: readonly any[] = slice.object.endpoints ?? []
+    return endpoints.flatMap(({ targetRef, conditions = {}, addresses = [] }) => {
+      const item = this.#byUid.get(targetRef?.uid)
+      const note = conditions.ready === false ? 'gets no requests' : `gets requests at ${addresses[0] ?? '?'}`
+      return item === undefined ? [] : [{ item, note, ...noParts }]
+    })
+  }
+
+  #selected(service: Item): readonly Item[] {
+    if (!selects(service)) return []
+    const { metadata, spec } = service.object
+    const selector = selectorOfMap(spec.selector)
+    return this.ofKind('Pod').filter(
+      ({ object }) => object.metadata.namespace === metadata.namespace && matchesLabels(selector, object.metadata.labels as any)
+    )
+  }
+}
+
+const isReady = ({ conditions }: { readonly conditions?: { readonly ready?: boolean } }): boolean => conditions?.ready !== false
+const selects = ({ object: { spec } }: Item): boolean => Object.keys(spec?.selector ?? {}).length > 0
+export const nameOf = ({ object: { metadata } }: Item): string => `${metadata.namespace ?? ''}/${metadata.name}`
+const serviceOf = ({ metadata }: TracedObject): string =>
+  `${metadata.namespace ?? ''}/${(metadata.labels as any)?.['kubernetes.io/service-name'] ?? ''}`

@@ -1,0 +1,192 @@
+// Portrait: what an object is, in a few lines that a person reads; what is left out stands in its YAML.
+
+import { formatLabelSelector, formatSelector, parseTime, selectorOfMap } from '../../../kubernetes/object/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
+import type { ClockRecord, ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
+import { type Difference, differences } from './differences.js'
+
+export interface Trait {
+  readonly name: string
+  readonly text: string
+  /** The object it speaks of, by where the store keeps it. */
+  readonly key?: string
+}
+
+export interface Said {
+  readonly type: string
+  readonly status: string
+  readonly text: string
+  /** How long it has been so, in microseconds; undefined: not known. */
+  readonly sinceUs: number | undefined
+}
+
+const traitsMax = 24
+const textLengthMax = 160
+
+export function traitsOf(object: TracedObject): Trait[] {
+  const traits = (getOwn(byKind, object.kind) ?? anything)(object)
+  const { labels } = object.metadata as { readonly labels?: Record<string, string> }
+  const own =
+    labels === undefined
+      ? []
+      : [
+          {
+            name: 'Labels',
+            text: Object.entries(labels)
+              .map(pair => pair.join('='))
+              .join(', ')
+          }
+        ]
+  return [...traits, ...own].filter(({ text }) => text !== '')
+}
+
+const text = (value: unknown): string => (value === undefined || value === null ? '' : String(value))
+const few = (parts: readonly unknown[]): string => parts.filter(part => part !== undefined && part !== '').join(', ')
+
+const workload = ({ spec = {}, status = {} }: TracedObject): Trait[] => [
+  {
+    name: 'Replicas',
+    text: few(
+      [
+        `${spec.replicas ?? 1} asked for`,
+        `${status.readyReplicas ?? 0} ready`,
+        status.updatedReplicas !== undefined && `${status.updatedReplicas} new`
+      ].filter(part => part !== false)
+    )
+  },
+  { name: 'Images', text: imagesOf(spec.template?.spec) },
+  { name: 'Selector', text: spec.selector === undefined ? '' : formatLabelSelector(spec.selector) },
+  { name: 'Strategy', text: few([spec.strategy?.type ?? spec.updateStrategy?.type]) }
+]
+
+const imagesOf = (spec: TracedObject['spec']): string => few([...new Set((spec?.containers ?? []).map(({ image }: any) => image))])
+
+const byKind: Readonly<Record<string, (object: TracedObject) => Trait[]>> = {
+  Deployment: workload,
+  ReplicaSet: workload,
+  StatefulSet: workload,
+  Pod: ({ spec = {}, status = {} }) => [
+    { name: 'Node', text: text(spec.nodeName), key: `minions/${spec.nodeName}` },
+    { name: 'Address', text: text(status.podIP) },
+    { name: 'Images', text: imagesOf(spec) },
+    { name: 'Requests', text: requestsOf(spec) },
+    {
+      name: 'Restarts',
+      text: text((status.containerStatuses ?? []).reduce((sum: number, one: any) => sum + (one.restartCount ?? 0), 0) || '')
+    },
+    { name: 'Priority', text: spec.priority ? text(spec.priority) : '' },
+    { name: 'Node selector', text: spec.nodeSelector === undefined ? '' : formatSelector(selectorOfMap(spec.nodeSelector)) }
+  ],
+  Node: ({ spec = {}, status = {} }) => [
+    {
+      name: 'Offers',
+      text: few(['cpu', 'memory', 'pods'].map(name => status.allocatable?.[name] && `${status.allocatable[name]} ${name}`))
+    },
+    { name: 'Taints', text: few((spec.taints ?? []).map(({ key, value, effect }: any) => `${key}${value ? `=${value}` : ''}:${effect}`)) },
+    { name: 'Pod addresses', text: text(spec.podCIDR) },
+    { name: 'Kubelet', text: text(status.nodeInfo?.kubeletVersion) }
+  ],
+  Service: ({ spec = {} }) => [
+    { name: 'Type', text: text(spec.type) },
+    { name: 'Address', text: text(spec.clusterIP) },
+    {
+      name: 'Ports',
+      text: few((spec.ports ?? []).map(({ port, targetPort = port, protocol }: any) => `${port} → ${targetPort} ${protocol ?? ''}`.trim()))
+    },
+    { name: 'Selector', text: spec.selector === undefined ? '' : formatSelector(selectorOfMap(spec.selector)) }
+  ]
+}
+
+function requestsOf(spec: TracedObject['spec']): string {
+  const containers: readonly any[] = spec?.containers ?? []
+  return few(
+    containers.flatMap(({ name, resources }) =>
+      Object.entries(resources?.requests ?? {}).map(
+        ([resource, amount]) => `${containers.length > 1 ? `${name}: ` : ''}${amount} ${resource}`
+      )
+    )
+  )
+}
+
+/** Of a kind that nobody told of here: its fields, as they are. */
+function anything({ apiVersion: _version, kind: _kind, metadata: _metadata, ...rest }: TracedObject): Trait[] {
+  const traits: Trait[] = []
+  collect('', rest, traits)
+  return traits
+}
+
+function collect(path: string, value: unknown, traits: Trait[]): void {
+  if (traits.length >= traitsMax || path === 'status.conditions') return
+  const isNested = typeof value === 'object' && value !== null && !Array.isArray(value)
+  if (isNested) {
+    for (const [name, part] of Object.entries(value)) collect(path === '' ? name : `${path}.${name}`, part, traits)
+    return
+  }
+  const whole = typeof value === 'string' ? value : (JSON.stringify(value) ?? '')
+  traits.push({ name: path, text: whole.length > textLengthMax ? `${whole.slice(0, textLengthMax - 1)}…` : whole })
+}
+
+/** What its controllers say of it. */
+export function conditionsOf({ status }: TracedObject, clock: ClockRecord | undefined, us: number): Said[] {
+  const conditions: readonly any[] = Array.isArray(status?.conditions) ? status.conditions : []
+  return conditions.map(({ type, status: state, reason = '', message = '', lastTransitionTime }) => ({
+    type: text(type),
+    status: text(state),
+    text: message || reason,
+    sinceUs: agoUs(lastTransitionTime, clock, us)
+  }))
+}
+
+/** How long ago a time of the cluster's clock was. */
+export function agoUs(time: unknown, clock: ClockRecord | undefined, us: number): number | undefined {
+  const thenMs = typeof time === 'string' ? parseTime(time) : undefined
+  if (thenMs === undefined || clock === undefined) return undefined
+  const nowMs = clock.clusterMs + ((us - clock.atUs) / 1000) * clock.scale
+  return Math.max(0, (nowMs - thenMs) * 1000)
+}
+
+// History ---------------------------------------------------------------------------------------------
+
+export interface Change {
+  readonly atUs: number
+  readonly revision: number
+  readonly what: 'created' | 'changed' | 'deleted' | 'first seen'
+  readonly differences: readonly Difference[]
+}
+
+const changesMax = 100
+
+/** What became of it until that moment, the last first. `knownSinceUs`: what was there by then was not seen being made. */
+export function historyOf(versions: readonly ObjectRecord[], us: number, knownSinceUs = 0): Change[] {
+  const changes: Change[] = []
+  for (let i = versions.length - 1; i >= 0 && changes.length < changesMax; i--) {
+    const { atUs, revision, object } = versions[i] as ObjectRecord
+    if (atUs > us) continue
+    const before = versions[i - 1]?.object ?? undefined
+    if (object === null) changes.push({ atUs, revision, what: 'deleted', differences: [] })
+    else if (before === undefined)
+      changes.push({
+        atUs,
+        revision,
+        what: i === 0 && knownSinceUs > 0 && atUs <= knownSinceUs ? 'first seen' : 'created',
+        differences: []
+      })
+    else {
+      const found = differences(before, object)
+      if (found.length > 0) changes.push({ atUs, revision, what: 'changed', differences: found })
+    }
+  }
+  return changes
+}
+
+const base64 = /^[A-Za-z0-9+/]*={0,2}$/
+
+/** A Secret may be told without its values: who applied that would lose them. */
+export const isWhole = ({ kind, data }: TracedObject): boolean =>
+  kind !== 'Secret' || Object.values(data ?? {}).every(value => typeof value === 'string' && base64.test(value))
+
+/** What somebody would write to ask for it: without what the apiserver and controllers add. */
+export function statedOf({ status: _status, metadata, apiVersion, kind, ...rest }: TracedObject): Record<string, unknown> {
+  const { name, namespace, labels, annotations } = metadata
+  return { apiVersion, kind, metadata: { name, namespace, labels, annotations }, ...rest }
+}

@@ -1,0 +1,43 @@
+// YAML: an object as people write it. What it says is read back as the same values.
+
+import { isMap } from '../../../kubernetes/object/index.js'
+
+/** Texts that mean themselves without quotes: no number, no truth value, nothing that YAML gives a meaning. */
+const plain = /^[A-Za-z_/][A-Za-z0-9_./@%+()=-]*(?:[ :][A-Za-z0-9_./@%+()=-]+)*$/
+const meaningful = /^(?:true|false|yes|no|on|off|y|n|null|~)$/i
+
+export function yamlOf(value: unknown): string {
+  return `${lines(value, '').join('\n')}\n`
+}
+
+function lines(value: unknown, indent: string): string[] {
+  if (Array.isArray(value) && value.length > 0)
+    return value.flatMap(entry => {
+      const [first = '', ...rest] = lines(entry, `${indent}  `)
+      return [`${indent}- ${first.trimStart()}`, ...rest]
+    })
+  if (isMap(value) && Object.keys(value).length > 0)
+    return Object.entries(value).flatMap(([name, part]) => (part === undefined ? [] : field(name, part, indent)))
+  return [`${indent}${scalar(value)}`]
+}
+
+function field(name: string, value: unknown, indent: string): string[] {
+  const head = `${indent}${scalar(name)}:`
+  if (typeof value === 'string' && isBlock(value)) {
+    const tail = value.endsWith('\n') ? '|' : '|-'
+    const text = value.endsWith('\n') ? value.slice(0, -1) : value
+    return [`${head} ${tail}`, ...text.split('\n').map(line => (line === '' ? '' : `${indent}  ${line}`))]
+  }
+  const isNested = typeof value === 'object' && value !== null && Object.keys(value).length > 0
+  if (!isNested) return [`${head} ${scalar(value)}`]
+  return [head, ...lines(value, Array.isArray(value) ? indent : `${indent}  `)]
+}
+
+/** Several lines that a block scalar keeps as they are. */
+const isBlock = (text: string): boolean =>
+  text.includes('\n') && /^\S/.test(text) && !/\n\n$| \n| $/.test(text) && !/\p{Cc}/u.test(text.replaceAll('\n', ''))
+
+function scalar(value: unknown): string {
+  if (typeof value === 'string') return plain.test(value) && !meaningful.test(value) ? value : JSON.stringify(value)
+  return value === undefined ? 'null' : JSON.stringify(value)
+}

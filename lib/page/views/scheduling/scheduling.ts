@@ -1,0 +1,234 @@
+// Scheduling: why a pod is on its node, or on none. The scheduler's own code is asked again, on the objects as they were.
+//
+// It knows what was stored, not what the scheduler had heard of by then: where the two differ, it says so instead of explaining it away.
+
+import type { Pod } from '../../../kubernetes/kinds/index.js'
+import type { ApiObject } from '../../../kubernetes/object/index.js'
+import { defaultSchedulerName, type Explanation, eventHandlers, explain, podInfo, Scheduler } from '../../../kubernetes/scheduler/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
+import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
+import type { Chronicle } from '../../chronicle/index.js'
+import { counted, listed } from '../naming.js'
+
+/** What a plugin says of the nodes shown. */
+export interface PluginRow {
+  readonly name: string
+  /** It told these nodes apart. */
+  readonly decides: boolean
+  /** What it asks, in words. */
+  readonly asks: string
+  readonly cells: readonly PluginResult[]
+}
+
+export interface PluginResult {
+  /** Undefined: it cannot turn anybody away. */
+  readonly passes: boolean | undefined
+  readonly reasons: readonly string[]
+  readonly points: number | undefined
+}
+
+export interface Candidate {
+  readonly name: string
+  readonly isChosen: boolean
+  /** Undefined: out, or nobody to compare it with. */
+  readonly total: number | undefined
+  readonly isOut: boolean
+}
+
+export interface Account {
+  /** When it was bound; undefined: it waits. */
+  readonly boundUs: number | undefined
+  readonly node: string
+  /** Why it is so, in sentences. */
+  readonly sentences: readonly string[]
+  readonly candidates: readonly Candidate[]
+  readonly rows: readonly PluginRow[]
+  /** Of nodes that are not shown: how many, by reason. */
+  readonly others: readonly string[]
+}
+
+const candidatesMax = 8
+const stopsAtNodes = 100 // In smaller clusters the scheduler looks at all nodes.
+
+const questions: Readonly<Record<string, string>> = {
+  NodeUnschedulable: 'Does the node take new pods?',
+  NodeName: 'Is it the node that the pod names?',
+  TaintToleration: 'Does the pod tolerate its taints?',
+  NodeAffinity: 'Has it the labels that the pod asks for?',
+  NodePorts: 'Are the host’s ports free?',
+  NodeResourcesFit: 'Is there room, and how much is left?',
+  VolumeRestrictions: 'Has nobody else a volume that is one pod’s at a time?',
+  NodeVolumeLimits: 'Does it take so many volumes?',
+  VolumeBinding: 'Are its volumes there, or can they be?',
+  VolumeZone: 'Is it in the zone of its volumes?',
+  DynamicResources: 'Has it the devices that the pod claims?',
+  PodTopologySpread: 'How many of its like are there already?',
+  InterPodAffinity: 'Are the pods there that it wants near, or far?',
+  NodeResourcesBalancedAllocation: 'Are CPU and memory then used alike?',
+  ImageLocality: 'Is its image there?'
+}
+
+/** Undefined: there is no such pod at that moment. */
+export function accountOf(chronicle: Chronicle, key: string, us: number): Account | undefined {
+  const versions = chronicle.objectVersions(key).filter(({ atUs }) => atUs <= us)
+  const now = versions.findLast(({ object }) => object !== null)
+  if (now?.object?.kind !== 'Pod') return undefined
+  const bound = versions.findIndex(({ object }) => nodeOf(object) !== '')
+  if (bound === -1) return waiting(now.object, chronicle.objectRecordsAt(us))
+  const binding = versions[bound] as ObjectRecord
+  const before = versions[bound - 1]?.object
+  const node = nodeOf(binding.object)
+  const outline = { boundUs: binding.atUs, node, candidates: [], rows: [], others: [] }
+  if (!before) {
+    const isOld = binding.atUs <= chronicle.sinceUs
+    return {
+      ...outline,
+      sentences: [isOld ? 'It was bound before what is known here.' : `It was made for ${node}: no scheduler was asked.`]
+    }
+  }
+  const other = otherScheduler(before)
+  if (other !== undefined) return { ...outline, sentences: [`${other} bound it, whose reasons are not known here.`] }
+  let account = known.get(binding)
+  if (account === undefined) {
+    const { explanation, nominated } = explained(before, asStoredBefore(chronicle, binding))
+    account = { ...outline, ...pictured(explanation, node), sentences: reasonsOf(explanation, node, nominated) }
+    known.set(binding, account)
+  }
+  return account
+}
+
+const known = new WeakMap<ObjectRecord, Account>() // By the binding: what was before it does not change any more.
+
+const nodeOf = (object: TracedObject | null): string => object?.spec?.nodeName ?? ''
+
+function otherScheduler({ spec }: TracedObject): string | undefined {
+  const name = spec?.schedulerName ?? defaultSchedulerName
+  return name === defaultSchedulerName ? undefined : name
+}
+
+/** Objects of one moment may have come in one message: their revisions say which were first. */
+function asStoredBefore(chronicle: Chronicle, { atUs, revision }: ObjectRecord): ObjectRecord[] {
+  return chronicle.objectRecordsAt(atUs).flatMap(record => {
+    if (record.revision < revision) return [record]
+    const earlier = chronicle.objectVersions(record.key).findLast(version => version.revision < revision)
+    return earlier === undefined ? [] : [earlier]
+  })
+}
+
+function explained(pod: TracedObject, stored: readonly ObjectRecord[]): { readonly explanation: Explanation; readonly nominated: string } {
+  const scheduler = new Scheduler({ random: () => 0 })
+  for (const { object } of stored) if (object !== null) tell(scheduler, object)
+  const info = podInfo(pod as unknown as Pod)
+  return { explanation: explain(info, scheduler.cluster), nominated: scheduler.cluster.nominationOf(info.uid) ?? '' }
+}
+
+/** As its informers would. */
+const tell = (scheduler: Scheduler, object: TracedObject): void =>
+  eventHandlers.find(({ resource }) => resource.kind === object.kind)?.set(scheduler, object as unknown as ApiObject, 0)
+
+// Waiting ---------------------------------------------------------------------------------------------
+
+function waiting(pod: TracedObject, stored: readonly ObjectRecord[]): Account {
+  const outline = { boundUs: undefined, node: '', candidates: [], rows: [], others: [] }
+  const other = otherScheduler(pod)
+  if (other !== undefined) return { ...outline, sentences: [`It waits for ${other}, which is not ours.`] }
+  const { explanation, nominated } = explained(pod, stored)
+  const conditions: readonly any[] = pod.status?.conditions ?? []
+  const said = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False')?.message
+  const fits = explanation.feasible.length
+  const now = fits === 0 ? 'No node takes it now.' : `${counted(fits, 'node')} would take it now: the scheduler has not decided yet.`
+  const room = nominated === '' ? [] : [`Room is being made for it on ${nominated}.`]
+  return {
+    ...outline,
+    ...pictured(explanation, ''),
+    sentences: [now, ...room, ...(said === undefined ? [] : [`The scheduler said: ${said}`])]
+  }
+}
+
+// Who won -----------------------------------------------------------------------------------------------
+
+function reasonsOf({ feasible, totals, plugins }: Explanation, node: string, nominated: string): string[] {
+  const out = plugins.find(({ rejections }) => rejections.has(node))?.rejections.get(node)
+  if (out !== undefined)
+    return [
+      `${node} took it, though by what was stored it would be out (${out.join(', ')}): the scheduler had heard something else by then.`
+    ]
+  if (nominated === node) return [`Others were removed from ${node} to make room for it, so it went there without a comparison.`]
+  if (feasible.length === 1) return [`Only ${node} could take it.`]
+  const own = totals.get(node) ?? 0
+  const rivals = feasible.filter(name => name !== node).map(name => ({ name, total: totals.get(name) as number }))
+  const best = rivals.reduce((a, b) => (b.total > a.total ? b : a))
+  const equals = rivals.flatMap(({ name, total }) => (total === own ? [name] : []))
+  if (best.total < own) return [`${node} won with ${own} points, ${own - best.total} more than ${best.name}.`]
+  if (best.total === own) return [`${listed([node, ...equals])} had ${own} points each: chance decided.`]
+  const why =
+    feasible.length >= stopsAtNodes
+      ? 'in a cluster of this size the scheduler compares only the first nodes that it finds'
+      : 'the scheduler had heard something else by then'
+  return [`${node} won with ${own} points, though ${best.name} would have ${best.total}: ${why}.`]
+}
+
+/** The chosen one first, then the best, then who was out. */
+function pictured({ plugins, feasible, totals }: Explanation, chosen: string): Pick<Account, 'candidates' | 'rows' | 'others'> {
+  const out = [...new Set(plugins.flatMap(({ rejections }) => [...rejections.keys()]))].sort()
+  const fit = [...feasible].sort((a, b) => (totals.get(b) ?? 0) - (totals.get(a) ?? 0) || (a < b ? -1 : 1))
+  const order = [...new Set([...(chosen === '' ? [] : [chosen]), ...fit, ...out])]
+  const shown = order.slice(0, candidatesMax)
+  const isOut = new Set(out)
+  const isCompared = feasible.length > 1
+  const candidates = shown.map(name => ({
+    name,
+    isChosen: name === chosen,
+    isOut: isOut.has(name),
+    total: isCompared ? totals.get(name) : undefined
+  }))
+  const rows = plugins
+    .filter(({ filters, points }) => filters || points.size > 0)
+    .map(({ name, filters, rejections, points }) => {
+      const cells = shown.map(node => ({
+        passes: filters ? !rejections.has(node) : undefined,
+        reasons: rejections.get(node) ?? [],
+        points: points.get(node)
+      }))
+      const decides = cells.some(({ passes, points: given }) => passes !== cells[0]?.passes || given !== cells[0]?.points)
+      return { name, asks: getOwn(questions, name) ?? '', cells, decides }
+    })
+  return { candidates, rows, others: othersOf(order.slice(candidatesMax), plugins) }
+}
+
+function othersOf(names: readonly string[], plugins: Explanation['plugins']): string[] {
+  const counts = new Map<string, number>()
+  for (const name of names) {
+    const reason =
+      plugins
+        .find(({ rejections }) => rejections.has(name))
+        ?.rejections.get(name)
+        ?.join(', ') ?? 'had less or as many points'
+    counts.set(reason, (counts.get(reason) ?? 0) + 1)
+  }
+  return [...counts].sort((a, b) => b[1] - a[1]).map(([reason, count]) => `${count} more: ${reason}`)
+}
+
+// Which pods --------------------------------------------------------------------------------------------
+
+export interface Scheduled {
+  readonly key: string
+  readonly name: string
+  /** When it was bound; undefined: it waits. */
+  readonly boundUs: number | undefined
+  readonly node: string
+}
+
+const scheduledMax = 50
+
+/** The pods that one may ask about: those that wait, then those bound last. */
+export function lastScheduled(chronicle: Chronicle, us: number): Scheduled[] {
+  const found: Scheduled[] = []
+  for (const { key, object } of chronicle.objectRecordsAt(us, 'pods/')) {
+    if (object === null || object.status?.phase === 'Succeeded' || object.status?.phase === 'Failed') continue
+    const node = nodeOf(object)
+    const boundUs = node === '' ? undefined : chronicle.objectVersions(key).find(version => nodeOf(version.object) !== '')?.atUs
+    found.push({ key, name: object.metadata.name, boundUs, node })
+  }
+  return found.sort((a, b) => (b.boundUs ?? Number.POSITIVE_INFINITY) - (a.boundUs ?? Number.POSITIVE_INFINITY) || 0).slice(0, scheduledMax)
+}

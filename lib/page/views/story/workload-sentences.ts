@@ -1,0 +1,113 @@
+// Workload sentences: what became of what somebody asked for: Deployments, pods of their own, and the pods they have.
+
+import { counted, listed } from '../naming.js'
+import type { PodHappening, WorkloadHappening } from './happenings.js'
+import type { Fate } from './narrator.js'
+import { type Lapse, lapse, type Sentences } from './sentences.js'
+
+const nearUs = 2_000_000
+const longUs = 10_000_000 // What fails fails again and again.
+
+const detailMax = 120
+
+interface Wish {
+  readonly atUs: number
+  /** `it was created`, `it began to lack pods`. */
+  readonly since: string
+  readonly isLack: boolean
+}
+
+export class Workloads {
+  readonly #sentences: Sentences
+  readonly #fateOf: (address: string) => Fate | undefined
+  readonly #wishes = new Map<string, Wish>()
+  #givenUp: { readonly node: string; readonly fate: Fate | undefined } | undefined
+
+  constructor(sentences: Sentences, fateOf: (address: string) => Fate | undefined) {
+    this.#sentences = sentences
+    this.#fateOf = fateOf
+  }
+
+  /** It was asked for something else, and is on its way there: then some of its pods may be missing. */
+  isOnItsWay(key: string): boolean {
+    return this.#wishes.get(key)?.isLack === false
+  }
+
+  hear(happening: WorkloadHappening | PodHappening): void {
+    if ('owner' in happening) return this.#pod(happening)
+    const { what, atUs, key, kind, name, replicas, ready, before } = happening
+    const say = (tone: 'plain' | 'good' | 'wrong', text: (names: readonly string[]) => string, lapsed: Partial<Lapse> = {}): void =>
+      this.#sentences.say(
+        { atUs, tone, subject: key, ...lapsed, alike: `${what} ${kind}`, withinUs: what === 'met' ? 0 : nearUs / 4 },
+        name,
+        text
+      )
+    const several = (one: string, many: string) => (names: readonly string[]) => (names.length === 1 ? one : `${listed(names)} ${many}`)
+    const pods = counted(replicas, 'pod')
+    const isPod = kind === 'Pod'
+    switch (what) {
+      case 'asked':
+        this.#wishes.set(key, { atUs, since: 'it was asked for', isLack: false })
+        return say(
+          'plain',
+          isPod ? several(`Pod ${name} is asked for`, 'are asked for') : several(`${kind} ${name} asks for ${pods}`, 'ask for pods')
+        )
+      case 'scaled':
+        this.#wishes.set(key, { atUs, since: 'it was scaled', isLack: false })
+        return say('plain', several(`${name} is scaled from ${before} to ${pods}`, 'are scaled'))
+      case 'changed':
+        this.#wishes.set(key, { atUs, since: 'it was changed', isLack: false })
+        return say('plain', several(`${name} is changed`, 'are changed'))
+      case 'deleted':
+        this.#wishes.delete(key)
+        return say('plain', several(`${kind} ${name} is deleted`, 'are deleted'))
+      case 'lacking':
+        this.#wishes.set(key, { atUs, since: 'it lacked one', isLack: true })
+        return say(
+          'wrong',
+          isPod ? several(`Pod ${name} is not ready`, 'are not ready') : several(`${name} has ${ready} of its ${pods}`, 'lack pods')
+        )
+      case 'met':
+        return this.#met(happening, say)
+    }
+  }
+
+  #met({ atUs, key, kind, name, replicas }: WorkloadHappening, say: (tone: 'good', text: () => string, lapsed: Lapse) => void): void {
+    const wish = this.#wishes.get(key)
+    this.#wishes.delete(key)
+    if (wish === undefined || replicas === 0) return
+    const all = replicas === 1 ? 'its pod' : `all its ${replicas} pods`
+    const text = kind === 'Pod' ? `Pod ${name} is ready` : kind === 'Job' ? `Job ${name} is done` : `${name} has ${all}`
+    const lost = this.#givenUp
+    const lapsed =
+      wish.isLack && lost?.fate !== undefined
+        ? lapse(atUs, lost.fate.atUs, `${lost.node} ${lost.fate.how}`)
+        : lapse(atUs, wish.atUs, wish.since)
+    say('good', () => (wish.isLack ? `${text} again` : text), lapsed)
+  }
+
+  #pod({ what, atUs, name, owner, node, reason, detail }: PodHappening): void {
+    if (what === 'givenUp') {
+      this.#givenUp = { node, fate: this.#fateOf(`${node}/kubelet`) }
+      const saying = { atUs, tone: 'wrong', subject: node, alike: `given up ${node}`, withinUs: nearUs } as const
+      return this.#sentences.say(
+        saying,
+        node,
+        (_, count) => `${counted(count, 'pod')} of ${node} ${count === 1 ? 'is' : 'are'} given up; others take over`
+      )
+    }
+    // As kubelets say it, with names that stand beside it: `back-off 10s restarting failed container=web pod=web-1_default(…)`.
+    const [first = ''] = detail
+      .replace(/ pod=\S+/, '')
+      .replace(/container=/, 'container ')
+      .split('. ')
+    const after = first.length > detailMax ? `${first.slice(0, detailMax)}…` : first
+    const saying = { atUs, tone: 'wrong', subject: owner, after, alike: `fails ${owner} ${reason}`, withinUs: longUs } as const
+    const isHomeless = reason === 'has no node'
+    this.#sentences.say(saying, name, (names, count) => {
+      const who = count > 1 ? `${count} pods of ${owner}` : names[0] === owner ? `Pod ${owner}` : `A pod of ${owner}`
+      if (isHomeless) return `${who} ${count === 1 ? 'fits' : 'fit'} on no node`
+      return `${who} ${count === 1 ? 'fails' : 'fail'}: ${reason}`
+    })
+  }
+}

@@ -1,0 +1,51 @@
+// Lane names: who each line of the picture of messages is. One can be chosen, as on the stage.
+
+import { useMemo } from 'preact/hooks'
+import { actorIn, isClients, type Lane, othersInWords, othersKey } from '../../../views/index.js'
+import type { Play } from '../../play.js'
+import { type Ground, isFirstOfMachine } from './ground.js'
+
+const apartPx = 40 // Lines so far apart each name their machine.
+
+export function LaneNames({ play, ground: { lanes, ys } }: { readonly play: Play; readonly ground: Ground }) {
+  return (
+    <ul class="plain lanes">
+      {lanes.map((lane, at) => (
+        <li key={lane.key} style={{ top: `${ys[at]}px` }}>
+          {(isFirstOfMachine(lanes, at) || (ys[at] ?? 0) - (ys[at - 1] ?? 0) >= apartPx) && lane.key !== othersKey && (
+            <span class="lane-machine">{lane.machine}</span>
+          )}
+          <LaneName play={play} lane={lane} />
+        </li>
+      ))}
+    </ul>
+  )
+}
+
+interface NameProps {
+  readonly play: Play
+  readonly lane: Lane
+}
+
+function LaneName({ play, lane }: NameProps) {
+  const { key, machine, actors } = lane
+  const others = useMemo(() => (key === othersKey ? othersInWords(lane) : ''), [lane])
+  if (key === othersKey) return <span class="soft">{others}</span>
+  const isMachine = key === machine
+  const record = isMachine ? undefined : play.chronicle.actorAt(key, play.momentUs.value)
+  const leads = record?.facts.role === 'leader' || record?.facts.leader === true
+  const look = record?.state === 'down' ? 'down' : leads ? 'leads' : ''
+  return (
+    <button
+      type="button"
+      class={`quiet ${look}`}
+      title={look === '' ? key : `${key}, ${look}`}
+      aria-label={look === '' ? key : `${key}, ${look}`}
+      tabIndex={-1} // Who goes by keys has them on the stage, and is soon past the picture.
+      aria-pressed={play.selection.value?.name === key}
+      onClick={() => play.select(isMachine ? 'machine' : 'actor', key)}
+    >
+      {isMachine ? `${actors.length} actors` : isClients(key) ? 'clients' : actorIn(key)}
+    </button>
+  )
+}

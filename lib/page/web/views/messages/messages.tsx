@@ -1,0 +1,50 @@
+// Messages: a line for each actor, an arrow for each message, and time to the right, up to the moment looked at. One message can be followed.
+
+import { useSignal } from '@preact/signals'
+import { useMemo } from 'preact/hooks'
+import { type Chain, chainOf, counted, duration, type Topic, topics } from '../../../views/index.js'
+import { useCalm } from '../../calm.js'
+import type { Play } from '../../play.js'
+import type { View } from '../view.js'
+import { ChainPanel } from './chain.js'
+import { Drawing } from './drawing.js'
+import { type Count, Field } from './field.js'
+import { MessageList } from './list.js'
+import type { Pointed } from './sight.js'
+import { fit, spanOf } from './time.js'
+import { MessageTools } from './tools.js'
+
+function Messages({ play }: { readonly play: Play }) {
+  const drawing = useMemo(() => new Drawing(play.chronicle), [play])
+  const wishes = { topics: useSignal<ReadonlySet<Topic>>(new Set(topics)), text: useSignal(''), isAlone: useSignal(false) }
+  const seen = useSignal<Count>({ count: 0, isMany: false })
+  const pointed: Pointed = useSignal(undefined)
+  const chain = useCalm(
+    () => [play.selection.value, play.changes.value],
+    () => followed(play)
+  ).value
+  const chosen = play.selection.value
+  const hasParty = wishes.isAlone.value && (chosen?.what === 'actor' || chosen?.what === 'machine')
+  const wish = { topics: wishes.topics.value, text: wishes.text.value, party: hasParty ? chosen?.name : undefined }
+  const { count, isMany } = seen.value
+  const { fromUs, toUs } = spanOf(play)
+  return (
+    <div class={chain === undefined ? 'messages' : 'messages has-chain'}>
+      <MessageTools play={play} wishes={wishes} lacking={count === 0 && (wish.text !== '' || hasParty) ? wish : undefined} />
+      <Field play={play} drawing={drawing} wish={wish} chain={chain} seen={seen} pointed={pointed} />
+      {chain !== undefined && <ChainPanel play={play} chain={chain} pointed={pointed} onFit={(...ends) => fit(play, ...ends)} />}
+      <MessageList play={play} wish={wish}>
+        {counted(count, 'message')} in {duration(toUs - fromUs)}
+        {isMany && ': each stroke stands for many; choose a place to look closer'}
+        {!isMany && count > 0 && '; idle actors are left out'}
+      </MessageList>
+    </div>
+  )
+}
+
+function followed(play: Play): Chain | undefined {
+  const chosen = play.selection.value
+  return chosen?.what === 'message' ? chainOf(play.chronicle, Number(chosen.name)) : undefined
+}
+
+export const messages: View = { name: 'messages', title: 'Messages', Component: Messages }

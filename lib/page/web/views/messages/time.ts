@@ -1,0 +1,38 @@
+// Time: how much of it the picture of messages shows, and up to when.
+
+import type { Span } from '../../../views/index.js'
+import type { Play } from '../../play.js'
+
+export const spanUsMin = 1_000
+export const spanUsMax = 60_000_000
+const margin = 0.05
+
+const within = (us: number): number => Math.max(spanUsMin, Math.min(spanUsMax, us))
+
+/** What is seen: up to the moment looked at, and no further back than something is known. */
+export function spanOf(play: Play): Span {
+  const toUs = play.momentUs.value
+  return { fromUs: Math.max(Math.min(play.chronicle.sinceUs, toUs - spanUsMin), toUs - play.spanUs.value), toUs }
+}
+
+/** `aboutUs` stays where it is, if time stands; else the moment looked at does. */
+export function zoom(play: Play, factor: number, aboutUs = play.momentUs.value): void {
+  const before = play.spanUs.value
+  const span = within(before * factor)
+  play.spanUs.value = span
+  if (play.heldUs.value === undefined && !play.isOver.value) return
+  const toUs = aboutUs + (play.momentUs.value - aboutUs) * (span / before)
+  if (toUs !== play.momentUs.value) play.lookAt(toUs)
+}
+
+/** Later, or (below 0) earlier. */
+export function move(play: Play, us: number): void {
+  play.lookAt(Math.max(play.chronicle.sinceUs, play.momentUs.value + us))
+}
+
+/** Shows what happened from one moment to another, or as much as there is room for. */
+export function fit(play: Play, fromUs: number, toUs: number): void {
+  const span = within((toUs - fromUs) * (1 + 2 * margin))
+  play.spanUs.value = span
+  play.lookAt(Math.min(toUs, fromUs + span) + span * margin)
+}

@@ -1,0 +1,105 @@
+// Message tools: what the picture of messages shows: which topics, whose, how much time.
+
+import type { Signal } from '@preact/signals'
+import { chainOf, duration, makerOf, nearest, stepsOf, type Topic, topics, type Wish } from '../../../views/index.js'
+import type { Play } from '../../play.js'
+import { fit, zoom } from './time.js'
+
+export interface Wishes {
+  readonly topics: Signal<ReadonlySet<Topic>>
+  readonly text: Signal<string>
+  /** Only what the chosen actor or machine says and hears. */
+  readonly isAlone: Signal<boolean>
+}
+
+const topicNames: Readonly<Record<Topic, string>> = {
+  vote: 'votes',
+  log: 'log, heartbeats',
+  request: 'requests',
+  watch: 'watches',
+  loss: 'deaths'
+}
+
+interface Props {
+  readonly play: Play
+  readonly wishes: Wishes
+  /** What is looked for, if there is nothing of it in the time shown. */
+  readonly lacking: Wish | undefined
+}
+
+export function MessageTools({ play, wishes, lacking }: Props) {
+  const { topics: shown, text, isAlone } = wishes
+  const chosen = play.selection.value
+  const toggle = (topic: Topic): void => {
+    const next = new Set(shown.value)
+    if (!next.delete(topic)) next.add(topic)
+    shown.value = next
+  }
+  return (
+    <div class="messages-tools">
+      {play.source.isSystem !== true && (
+        <fieldset class="topics" aria-label="What is shown">
+          {topics.map(topic => (
+            <button key={topic} type="button" class={topic} aria-pressed={shown.value.has(topic)} onClick={() => toggle(topic)}>
+              {topicNames[topic]}
+            </button>
+          ))}
+        </fieldset>
+      )}
+      <input
+        type="search"
+        placeholder="Actor, kind, text"
+        aria-label="Search messages"
+        value={text.value}
+        onInput={event => (text.value = event.currentTarget.value)}
+      />
+      {(chosen?.what === 'actor' || chosen?.what === 'machine') && (
+        <button type="button" aria-pressed={isAlone.value} onClick={() => (isAlone.value = !isAlone.value)}>
+          Only {chosen.name}
+        </button>
+      )}
+      {lacking !== undefined && (
+        <button type="button" onClick={() => seek(play, lacking)}>
+          Look at other times
+        </button>
+      )}
+      {chosen?.what === 'object' && <FollowObject play={play} name={chosen.name} />}
+      <fieldset class="zoom" aria-label="Time shown">
+        <button type="button" aria-label="Show less time" title="Show less time (+)" onClick={() => zoom(play, 0.5)}>
+          +
+        </button>
+        <output>{duration(play.spanUs.value)}</output>
+        <button type="button" aria-label="Show more time" title="Show more time (−)" onClick={() => zoom(play, 2)}>
+          −
+        </button>
+      </fieldset>
+    </div>
+  )
+}
+
+/** To the nearest message of that kind, the last before now first. */
+function seek(play: Play, wish: Wish): void {
+  const found = nearest(play.chronicle, wish, play.momentUs.value)
+  if (found === undefined) play.notice.value = { text: 'No message that is still known is like that.', isBad: false }
+  else play.lookAt(found.atUs + play.spanUs.value * foundPlace)
+}
+
+const foundPlace = 0.1 // So much of the picture is to the right of it.
+
+/** Follows the request that made it. */
+export function followObject(play: Play, name: string): void {
+  const maker = makerOf(play.chronicle, name)
+  const chain = maker && chainOf(play.chronicle, maker.id)
+  if (chain === undefined) {
+    play.notice.value = { text: `What made ${name} is not known any more`, isBad: false }
+    return
+  }
+  play.select('message', String(chain.chosen.id))
+  fit(play, chain.chosen.sentUs, Math.max(...stepsOf(play.chronicle, chain).steps.map(({ untilUs }) => untilUs)))
+}
+
+const FollowObject = ({ play, name }: { readonly play: Play; readonly name: string }) => (
+  <button type="button" onClick={() => followObject(play, name)}>
+    Follow what made {name.split('/').at(-1)}
+  </button>
+)

@@ -1,0 +1,101 @@
+// Campaigns: each election vote by vote: who stood, whom it asked, who said yes or no and why, and when it was decided.
+
+import { type Ballot, type Campaign, campaignsIn, counted, duration, memberName, type Round } from '../../../views/index.js'
+import { useCalm } from '../../calm.js'
+import { moment } from '../../clock.js'
+import type { Play } from '../../play.js'
+import { watching } from './course.js'
+
+const shownMax = 12
+
+export function Campaigns({ play }: { readonly play: Play }) {
+  const campaigns = useCalm(
+    () => [play.momentUs.value, play.changes.value],
+    (): readonly Campaign[] => campaignsIn(play.chronicle, 0, play.momentUs.value)
+  ).value
+  const newest = campaigns.at(-1)
+  if (newest === undefined) return <p class="soft">No election before this moment is known.</p>
+  const told = campaigns.filter(campaign => !isUnderWay(campaign)).slice(-shownMax)
+  // Of rivals it is the winner that one asks for.
+  const first = newest.outcome === 'open' ? told.find(one => one === newest) : (told.findLast(one => one.outcome === 'elected') ?? newest)
+  const others = told.filter(one => one !== first).reverse()
+  return (
+    <section class="campaigns" aria-label="Elections">
+      {first !== undefined && <Story play={play} campaign={first} />}
+      {others.length > 0 && (
+        <details>
+          <summary>{counted(others.length, 'other campaign')}</summary>
+          {others.map(campaign => (
+            <Story key={`${campaign.candidate} ${campaign.atUs}`} play={play} campaign={campaign} />
+          ))}
+        </details>
+      )}
+    </section>
+  )
+}
+
+/** The ring shows it. One that has asked in vain before is told, since it may never end. */
+const isUnderWay = ({ outcome, triesBefore }: Campaign): boolean => outcome === 'open' && triesBefore === 0
+
+function Story({ play, campaign }: { readonly play: Play; readonly campaign: Campaign }) {
+  const { candidate, term, atUs, untilUs, rounds, outcome, triesBefore, why } = campaign
+  const tookUs = untilUs - atUs
+  const watch = (): void => {
+    play.hold(atUs - 1)
+    play.steer(watching(play.chronicle, () => (outcome === 'open' ? undefined : untilUs)))
+    document.querySelector('.ring')?.scrollIntoView({ block: 'nearest' })
+  }
+  return (
+    <article class={outcome}>
+      <header>
+        <h3>
+          {memberName(candidate)} {sentence(outcome)} in term {term}
+          <span class="soft">
+            {outcome === 'elected' ? ` after ${duration(tookUs)}` : ''}
+            {why === '' ? '' : `: ${why.replace(/^it /, '')}`}
+            {triesBefore > 0 && `, and had asked ${triesBefore === 1 ? 'once' : counted(triesBefore, 'time')} before`}
+          </span>
+        </h3>
+        <time>{moment(atUs)}</time>
+        <button type="button" class="link" onClick={watch}>
+          Watch it
+        </button>
+      </header>
+      {rounds.map(round => (
+        <RoundLine key={round.kind} round={round} isOpen={outcome === 'open'} />
+      ))}
+    </article>
+  )
+}
+
+const sentence = (outcome: Campaign['outcome']): string =>
+  outcome === 'elected' ? 'is elected' : outcome === 'failed' ? 'is not elected' : 'stands for leader'
+
+/** First it asks whether there is any use in standing. */
+const questions: Readonly<Record<Round['kind'], string>> = { preVote: 'Would you vote for me?', vote: 'Vote for me.' }
+
+function RoundLine({ round: { kind, ballots }, isOpen }: { readonly round: Round; readonly isOpen: boolean }) {
+  return (
+    <div class="round">
+      <span class="question">{questions[kind]}</span>
+      <ul class="plain">
+        {ballots.map(ballot => (
+          <Answer key={ballot.id} ballot={ballot} isOpen={isOpen} />
+        ))}
+      </ul>
+    </div>
+  )
+}
+
+const words: Readonly<Record<Ballot['verdict'], string>> = { yes: 'yes', no: 'no', silent: 'no answer' }
+
+function Answer({ ballot: { voter, verdict, why, askedUs, answeredUs }, isOpen }: { readonly ballot: Ballot; readonly isOpen: boolean }) {
+  return (
+    <li class={verdict}>
+      <b>{memberName(voter)}</b> {words[verdict]}
+      {isOpen && verdict === 'silent' && why === '' && ' yet'}
+      {why !== '' && `: ${why.replace(/([^ ]+)\/store/g, '$1')}`}
+      {answeredUs !== undefined && <span class="soft"> {duration(answeredUs - askedUs)}</span>}
+    </li>
+  )
+}

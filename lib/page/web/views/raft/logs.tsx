@@ -1,0 +1,58 @@
+// Logs: the end of each member's log, one below the other: each entry with the term in which it was written, and a mark after the last one that
+// the member knows to be committed.
+
+import type { Ring, RingMember } from '../../../views/index.js'
+
+const columns = 12
+const shift = 4 // Entries leave on the left so many at once: between that they stand still, and it is the mark that moves.
+
+export function Logs({ ring: { members, lastIndex } }: { readonly ring: Ring }) {
+  const firstIndex = Math.max(0, Math.ceil((lastIndex - columns) / shift)) * shift + 1
+  const newestTerm = Math.max(...members.flatMap(({ entries }) => entries.map(({ term = 0 }) => term)))
+  return (
+    <section class="logs" aria-label="Logs" style={{ '--columns': columns }}>
+      <p class="soft" aria-hidden="true">
+        <span>entry</span>
+        <span class="indexes">
+          {Array.from({ length: lastIndex - firstIndex + 1 }, (_, at) => firstIndex + at).map(index => (
+            <span key={index}>{lastIndex < 100 || index % shift === 0 ? index : ''}</span>
+          ))}
+        </span>
+      </p>
+      {members.map(member => (
+        <Log key={member.address} member={member} firstIndex={firstIndex} newestTerm={newestTerm} />
+      ))}
+      <p class="soft legend">Each entry shows its term. Up to the mark it is committed: a majority has it.</p>
+    </section>
+  )
+}
+
+interface LogProps {
+  readonly member: RingMember
+  readonly firstIndex: number
+  readonly newestTerm: number
+}
+
+function Log({ member: { name, state, role, entries: all, logIndex, commitIndex }, firstIndex, newestTerm }: LogProps) {
+  const entries = all.filter(({ index }) => index >= firstIndex)
+  const lastTerm = all.at(-1)?.term
+  const ofTerm = lastTerm === undefined ? '' : ` of term ${lastTerm}`
+  return (
+    <p class={state === 'running' ? role : state}>
+      <b>{name}</b>
+      <span class="entries" role="img" aria-label={`${name} has entries up to ${logIndex}${ofTerm}, committed up to ${commitIndex}`}>
+        {entries.map(({ index, term, isCommitted }) => (
+          <span
+            key={index}
+            class={`entry ${isCommitted ? 'committed' : ''} ${term === newestTerm ? 'newest' : ''}`}
+            style={{ gridColumn: index - firstIndex + 1 }}
+          >
+            {term}
+          </span>
+        ))}
+        {entries.length === 0 && logIndex > 0 && <span class="soft behind">ends at entry {logIndex}</span>}
+        <i style={{ '--committed': Math.max(0, commitIndex - firstIndex + 1) }} />
+      </span>
+    </p>
+  )
+}

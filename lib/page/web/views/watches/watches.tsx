@@ -1,0 +1,129 @@
+// Watches: for each kind of object who watches it, those that have not heard of everything first.
+
+import { useSignal } from '@preact/signals'
+import { counted, duration, isStuck, isUnserved, type Watched, type Watcher, watchesAt } from '../../../views/index.js'
+import { useCalm } from '../../calm.js'
+import { moment } from '../../clock.js'
+import type { Play } from '../../play.js'
+import type { View } from '../view.js'
+
+const watchersMax = 12 // Shown of each kind, until all are asked for.
+const freshUs = 1_000_000 // What changed no longer ago than that is marked.
+
+function WatchesView({ play }: { readonly play: Play }) {
+  const known = useCalm(
+    () => [play.momentUs.value, play.changes.value],
+    () => ({ us: play.momentUs.value, watches: watchesAt(play.chronicle, play.momentUs.value) })
+  )
+  const { us, watches } = known.value
+  const { revision, servers, watched } = watches
+  const watchers = watched.flatMap(one => one.watchers)
+  const behind = watchers.filter(one => one.behind > 0).length
+  const [some, none] = [watched.filter(one => one.revision > 0), watched.filter(one => one.revision === 0)]
+  const listed = (kinds: readonly Watched[]) => (
+    <ul class="plain">
+      {kinds.map(one => (
+        <Kind key={one.resource} play={play} watched={one} us={us} />
+      ))}
+    </ul>
+  )
+  if (watched.length === 0) return <p class="soft">{whyNone(play, us)}</p>
+  return (
+    <div class="watches">
+      <p>
+        {watchers.length === 1 ? '1 watch' : `${watchers.length} watches`},{' '}
+        {behind === 0 ? (
+          servers.length === 0 ? (
+            'nobody is known to be behind.'
+          ) : (
+            'all have heard of everything.'
+          )
+        ) : (
+          <b class={watchers.some(one => isStuck(one, us)) ? 'bad' : ''}>{behind} not up to date.</b>
+        )}{' '}
+        <span class="soft">
+          The store is at revision <span class="number">{revision}</span>
+          {servers.map(server => (
+            <span key={server.address}>
+              , {server.address} {server.revision >= revision ? 'too' : `at ${server.revision}`}
+            </span>
+          ))}
+          .
+        </span>
+      </p>
+      {listed(some)}
+      {none.length > 0 && (
+        <details>
+          <summary>
+            {counted(none.length, 'kind')} without objects so far{' '}
+            <span class="soft">{none.map(({ resource }) => resource).join(', ')}</span>
+          </summary>
+          {listed(none)}
+        </details>
+      )}
+    </div>
+  )
+}
+
+const whyNone = ({ chronicle }: Play, us: number): string =>
+  isUnserved(chronicle, us)
+    ? `Every apiserver is down at ${moment(us)}: nobody is told of anything. Who watched begins anew when one is back.`
+    : `Nobody is known to watch anything at ${moment(us)}.`
+
+function Kind({ play, watched, us }: { readonly play: Play; readonly watched: Watched; readonly us: number }) {
+  const { resource, revision, atUs, watchers } = watched
+  const isWhole = useSignal(false)
+  const shown = isWhole.value ? watchers : watchers.slice(0, watchersMax)
+  return (
+    <li class={revision > 0 && us - atUs < freshUs ? 'fresh' : ''}>
+      <div>
+        <h3>{resource}</h3>
+        <span class="soft number">{revision === 0 ? 'none yet' : `changed at ${moment(atUs)}, revision ${revision}`}</span>
+      </div>
+      <ul class="plain watchers">
+        {shown.map((watcher, index) => (
+          <Chip key={`${index} ${watcher.actor} ${watcher.which}`} play={play} watcher={watcher} us={us} />
+        ))}
+        {watchers.length > watchersMax && (
+          <li>
+            <button
+              type="button"
+              class="quiet"
+              onClick={() => {
+                isWhole.value = !isWhole.value
+              }}
+            >
+              {isWhole.value ? 'fewer' : `and ${watchers.length - watchersMax} more`}
+            </button>
+          </li>
+        )}
+      </ul>
+    </li>
+  )
+}
+
+function Chip({ play, watcher, us }: { readonly play: Play; readonly watcher: Watcher; readonly us: number }) {
+  const { actor, isOutside, from, which, revision, behind, behindSinceUs = us } = watcher
+  return (
+    <li>
+      <button
+        type="button"
+        class={isStuck(watcher, us) ? 'behind' : ''}
+        title={`${actor} is told by ${from}${revision === 0 ? '' : `, last of revision ${revision}`}`}
+        onClick={() => play.select('actor', isOutside ? from : actor)}
+      >
+        {actor}
+        {isOutside && <small> over HTTPS</small>}
+        {which !== '' && <small> {which}</small>}
+        {behind > 0 && (
+          <b>
+            {' '}
+            {counted(behind, 'change')} behind, for {duration(us - behindSinceUs)}
+          </b>
+        )}
+      </button>
+    </li>
+  )
+}
+
+export const watches: View = { name: 'watches', title: 'Watches', Component: WatchesView }
