@@ -70,7 +70,7 @@ function objectsIn(chronicle, untilUs) {
       for (const { path, before, after } of differences)
         lines.push({
           atUs,
-          text: `${kind} ${metadata.name}: ${path} ${before === '' ? '' : `${before} → `}${after === '' ? 'gone' : after}`
+          text: `${kind} ${metadata.name}: ${path} ${before === '' ? '' : `${before} → `}${after === '' ? 'removed' : after}`
         })
     }
     const account = kind === 'Pod' ? accountOf(chronicle, key, untilUs) : undefined
@@ -85,7 +85,7 @@ const pointsIn = ({ candidates, rows }) =>
     .filter(({ decides }) => decides)
     .map(({ name, cells }) => `${name} gives ${cells.map(({ points }, at) => `${candidates[at].name} ${points ?? 'none'}`).join(', ')}`)
 
-/** Of a run of the simulator only what it says at its end. */
+/** For a `kabuki sim` link, returns only the final result. */
 function linesOfSim({ workload, seed, options }) {
   const run = workloads[workload].cast === 'store' ? runStore : runCluster
   const { violations, traceHash } = run(seed, { workload, options })

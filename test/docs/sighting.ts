@@ -1,7 +1,6 @@
-// Sighting: where a run shows what a page says of it. Runs shift whenever any actor says more or less: then times, revisions, and names that
-// chance gives are others, and the lines are the same. So these are free, though a name is the same in all lines; everything else is as it stands.
-//
-// Of several lines that would do, each is the one that stands where the page has it, as far behind the line before.
+// Finds a page's quoted lines in the output of a run. Any change to an actor's messages shifts times, revisions and random names, so these
+// may differ, but a name must be the same in all lines. Everything else must match exactly.
+// If several lines match, it picks the one whose delay after the previous line is closest to the page's.
 
 const chance = '[bcdfghjklmnpqrstvwxz2456789]' // As Kubernetes names what it names by chance.
 const time = String.raw`\d+(?:\.\d+)? (?:µs|ms|s|min)\b(?: \d+ s\b)?`

@@ -211,7 +211,7 @@ async function testCrash(t: Test, tab: Page, inPod: InPod): Promise<void> {
   await log.getByText(/^<img/).waitFor()
   const lines = await log.locator('*').allTextContents()
   t.equal(lines.length, 2000)
-  t.strictSame(lines.slice(-4, -1), ['2500', 'dying', 'The container started again.'])
+  t.strictSame(lines.slice(-4, -1), ['2500', 'dying', 'The container restarted.'])
   await tab.getByLabel('Previous run').check()
   await until('the end of the run before', async () => (await log.locator('div').allTextContents()).at(-1) === 'dying')
 }

@@ -34,16 +34,16 @@ export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): P
     t.equal(await line('machinery').count(), 0)
     await tab.getByRole('spinbutton', { name: 'Replicas' }).fill('1')
     await press('Scale')
-    await tab.getByText('Deployment web is scaled to 1.').waitFor()
+    await tab.getByText('Deployment web was scaled to 1.').waitFor()
     await press('Restart')
-    await tab.getByText('Deployment web is restarted.').waitFor()
+    await tab.getByText('Deployment web was restarted.').waitFor()
     await cluster.kubectlOk('rollout', 'status', 'deployment', 'web')
     t.strictSame((await cluster.get('replicasets')).items.map((one: any) => one.spec.replicas).sort(), [0, 1])
   })
 
   await t.test('a rule is injected, seen with its hits, released and ended', async t => {
     await show('Faults')
-    await tab.getByLabel('Which fault').selectOption('api')
+    await tab.getByLabel('Fault type').selectOption('api')
     await tab.locator('[name=name]').fill('held')
     await tab.locator('[name=hold]').selectOption('before')
     await press('Inject')
@@ -54,7 +54,7 @@ export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): P
     await press(/^Release api-/)
     await creating
     await press(/^End api-/)
-    await tab.getByText('No fault and no rule is in force.').waitFor()
+    await tab.getByText('No faults or rules are active.').waitFor()
   })
 
   await t.test('an experiment runs to its verdict, and leaves nothing', onlyLong, async t => {

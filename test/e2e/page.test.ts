@@ -105,7 +105,7 @@ t.test('in a browser each view shows what kubectl and status say', unlessChromiu
       .filter({ hasText: metadata.name })
       .filter({ hasText: `ready on ${spec.nodeName}` })
       .waitFor()
-  const slider = tab.getByRole('slider', { name: 'Moment looked at' })
+  const slider = tab.getByRole('slider', { name: 'Displayed time' })
   await until('the past is loaded', async () => (await slider.getAttribute('min')) === '0')
   await slider.fill((await slider.getAttribute('min')) ?? '')
   await tab.getByText('0 found').waitFor() // As it was then.
@@ -113,7 +113,7 @@ t.test('in a browser each view shows what kubectl and status say', unlessChromiu
   await tab.getByRole('treeitem').filter({ hasText: items[0].metadata.name }).first().waitFor()
   await show('Raft')
   const term = actors.find(({ address }) => address === leader)?.term
-  await tab.getByRole('heading', { name: `${leader.split('/')[0]} leads term ${term}` }).waitFor()
+  await tab.getByRole('heading', { name: `${leader.split('/')[0]} is the leader of term ${term}` }).waitFor()
   // The one before it was killed before this browser was there; its votes are known all the same.
   const election = tab.getByRole('article').filter({ hasText: new RegExp(`is elected in term ${term}\\b`) })
   await election.getByText('Vote for me.').first().waitFor()
@@ -136,19 +136,19 @@ t.test('in a browser the leader is killed by its button, and another is seen to 
   tab.on('pageerror', error => faults.push(error.message))
   tab.on('console', message => message.type() === 'error' && faults.push(message.text()))
   await tab.goto(page)
-  const stage = tab.getByRole('navigation', { name: 'Stage' })
+  const stage = tab.getByRole('navigation', { name: 'Machines' })
   const before = (await cluster.status()).leaders.store as string
   const cardOf = (address: string) => stage.getByRole('listitem').filter({ hasText: address.split('/')[0] as string })
-  await cardOf(before).getByRole('button', { name: 'store, leads' }).click()
+  await cardOf(before).getByRole('button', { name: 'store, leader' }).click()
   await tab.getByRole('button', { name: 'Kill', exact: true }).click()
   const after = await until('another leads', async () => {
     const leader = (await cluster.status()).leaders.store
     return leader !== before && leader
   })
-  await cardOf(after).getByRole('button', { name: 'store, leads' }).waitFor()
+  await cardOf(after).getByRole('button', { name: 'store, leader' }).waitFor()
   await tab
     .getByRole('region', { name: 'What happened' })
-    .getByText(`${after.split('/')[0]}'s store leads`)
+    .getByText(`${after.split('/')[0]}'s store becomes leader`)
     .first()
     .waitFor()
   t.strictSame(faults, [])

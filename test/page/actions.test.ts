@@ -13,14 +13,14 @@ t.test('what is offered is what makes sense now', async t => {
   t.strictSame(titles({ ...machine, state: 'paused', isHindered: true }), [
     'Cut the power',
     'Kill',
-    'Let it go on',
+    'Resume',
     'Cut off',
     'Slow down',
     'Heal links'
   ])
-  t.strictSame(titles({ ...machine, state: 'down' }), ['Start again', 'Cut off', 'Slow down'])
+  t.strictSame(titles({ ...machine, state: 'down' }), ['Restart', 'Cut off', 'Slow down'])
   t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false }), ['Kill', 'Pause'])
-  t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false, state: 'down' }), ['Start again'])
+  t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false, state: 'down' }), ['Restart'])
 })
 
 t.test('each is a deed, in the manner that was chosen', async t => {
@@ -31,7 +31,7 @@ t.test('each is a deed, in the manner that was chosen', async t => {
     t.hasStrict(readAction(fault), fault)
     t.ok(hint.endsWith('.'), hint)
   }
-  t.match(choices.find(({ fault }) => fault.action === 'kill').hint, /stays down until you start it/)
+  t.match(choices.find(({ fault }) => fault.action === 'kill').hint, /stays down until you restart it/)
   t.hasStrict(choices.find(({ fault }) => fault.action === 'slow').fault, { targets: ['worker-1', 'worker-2'], delayMs: 20 })
 })
 
@@ -67,6 +67,6 @@ t.test('the route takes a fault, and the form that it was released with', async 
 t.test('to scale takes a count, and to restart a key', async t => {
   const scale = { action: 'scale', key: 'deployments/default/web' }
   t.strictSame(readAction({ ...scale, replicas: 0 }), { ...scale, replicas: 0 })
-  for (const replicas of [undefined, -1, 1.5, '3', 2 ** 31]) t.match(readAction({ ...scale, replicas }), /^replicas is a whole number/)
-  t.equal(readAction({ action: 'restart' }), 'restart what?')
+  for (const replicas of [undefined, -1, 1.5, '3', 2 ** 31]) t.match(readAction({ ...scale, replicas }), /^replicas must be a whole number/)
+  t.equal(readAction({ action: 'restart' }), 'restart needs the key of an object')
 })

@@ -113,27 +113,27 @@ t.test('who may ask for what', async t => {
     [home, {}, 200, '<html data-source="live">'],
     [home, { headers: { host: 'localhost:1234' } }, 200, /live/],
     [`/${token}`, {}, 308, /./],
-    [home, { headers: { host: 'evil.example:7400' } }, 403, /no other name/],
-    [home, { headers: { host: '127.0.0.1.evil.example' } }, 403, /no other name/],
-    [home, { headers: {} }, 403, /no other name/],
+    [home, { headers: { host: 'evil.example:7400' } }, 403, /only served at/],
+    [home, { headers: { host: '127.0.0.1.evil.example' } }, 403, /only served at/],
+    [home, { headers: {} }, 403, /only served at/],
     [home, { headers: { host: '127.0.0.1:7400', origin: 'http://127.0.0.1:7400' } }, 200, /live/],
-    [home, { headers: { host: '127.0.0.1:7400', origin: 'http://127.0.0.1:3000' } }, 403, /another origin/],
-    [home, { headers: { host: '127.0.0.1:7400', origin: 'null' } }, 403, /another origin/],
-    [home, { method: 'POST' }, 405, /it is GET/],
-    [`${home}deed`, {}, 405, /it is POST/],
-    [`${home}experiment/start`, {}, 405, /it is POST/],
+    [home, { headers: { host: '127.0.0.1:7400', origin: 'http://127.0.0.1:3000' } }, 403, /cross-origin/],
+    [home, { headers: { host: '127.0.0.1:7400', origin: 'null' } }, 403, /cross-origin/],
+    [home, { method: 'POST' }, 405, /use GET/],
+    [`${home}deed`, {}, 405, /use POST/],
+    [`${home}experiment/start`, {}, 405, /use POST/],
     [`${home}experiment/start`, { method: 'POST', body: Buffer.from('{') }, 400, /must be JSON/],
-    [`${home}experiment/start`, { method: 'POST', body: Buffer.alloc(1 << 20) }, 413, /up to 768 KiB/],
-    [`${home}../schemas.json`, {}, 404, /no such page/],
-    [`${home}..%2fschemas.json`, {}, 404, /no such page/],
-    [`${home}nope.js`, {}, 404, /no such page/],
+    [`${home}experiment/start`, { method: 'POST', body: Buffer.alloc(1 << 20) }, 413, /the limit is 768 KiB/],
+    [`${home}../schemas.json`, {}, 404, /not found/],
+    [`${home}..%2fschemas.json`, {}, 404, /not found/],
+    [`${home}nope.js`, {}, 404, /not found/],
     [`${home}stream?since=x`, {}, 400, /since must be/],
-    [`${home}trace?for=x`, {}, 400, /for how long/],
-    [`${home}deed`, { method: 'POST', fault: 'too large' }, 413, /too much/],
-    [`${home}deed`, { method: 'POST', body: Buffer.from('{') }, 400, /in JSON/],
-    [`${home}deed`, { method: 'POST', body: Buffer.from('{"deed":"fly"}') }, 400, /no deed "fly"/],
-    [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"drop","targets":["a","b"]}') }, 400, /virtual time can do drop/],
-    [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"timeout","targets":["a"]}') }, 400, /virtual time can do timeout/]
+    [`${home}trace?for=x`, {}, 400, /"for" must be/],
+    [`${home}deed`, { method: 'POST', fault: 'too large' }, 413, /too large/],
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{') }, 400, /a JSON object/],
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{"deed":"fly"}') }, 400, /unknown action "fly"/],
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"drop","targets":["a","b"]}') }, 400, /drop needs a simulated cluster/],
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"timeout","targets":["a"]}') }, 400, /timeout needs a simulated cluster/]
   ]
   for (const [path, request, status, text] of rows) {
     const reply = await answer(path, request)
@@ -250,7 +250,7 @@ t.test('who does not read is sent one piece, and the others all', async t => {
   t.notMatch(sent.get(quick).text, /"what":"mark"/, 'a trace to be saved has no marks')
   t.equal(sent.get(slow).text.length, length)
   for (let id = 0; id < 20; id++) ask(`/${token}/stream`)
-  t.match(await answer(`/${token}/stream`), { status: 503, text: /open already/ })
+  t.match(await answer(`/${token}/stream`), { status: 503, text: /already open/ })
 })
 
 t.test('what somebody does goes the way of kabuki chaos, and all who look are told', async t => {
@@ -260,5 +260,5 @@ t.test('what somebody does goes the way of kabuki chaos, and all who look are to
   t.hasStrict(await post({ deed: 'slow', target: 'a', other: 'b', delayMs: 50 }), { status: 200 })
   t.hasStrict(deeds.at(-1).params, { action: 'slow', targets: ['a', 'b'], delayMs: 50 })
   t.hasStrict(await post({ deed: 'pause', target: 'nobody' }), { status: 409, text: 'there is no nobody\n' })
-  t.match(await post({ deed: 'remove', key: 'pods/default/none' }), { status: 422, text: /there is no pods/ })
+  t.match(await post({ deed: 'remove', key: 'pods/default/none' }), { status: 422, text: /none does not exist/ })
 })

@@ -42,12 +42,12 @@ function covered(parts) {
 
 t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
   const { page, faults } = await openTrace(t, trace, timeout)
-  const moment = () => page.getByLabel('Moment looked at').first().textContent()
+  const moment = () => page.getByLabel('Displayed time').first().textContent()
 
   await t.test('a sentence leads to its moment, where everything is as it was', async t => {
-    await page.getByRole('button', { name: /store leads, term 2 6 ms after its predecessor died/ }).click()
+    await page.getByRole('button', { name: /store becomes leader in term 2 6 ms after its predecessor died/ }).click()
     t.match(await moment(), /^4\.006/)
-    await page.getByRole('button', { name: /'s store, leads$/ }).waitFor()
+    await page.getByRole('button', { name: /'s store, leader$/ }).waitFor()
     await page.getByRole('button', { name: /'s store, down$/ }).waitFor()
     await page.keyboard.press('ArrowLeft')
     t.match(await moment(), /^4\.000/)
@@ -58,7 +58,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
   })
 
   await t.test('an actor says what it knows; a file has nothing that breaks it', async t => {
-    await page.getByRole('button', { name: /'s store, leads$/ }).press('Enter')
+    await page.getByRole('button', { name: /'s store, leader$/ }).press('Enter')
     const details = page.getByRole('complementary', { name: 'Details' })
     const focused = name => page.waitForFunction(label => document.activeElement?.getAttribute('aria-label') === label, name)
     await details.getByRole('heading', { name: "control-2's store" }).waitFor()
@@ -66,7 +66,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     await focused('Details') // By keys one is there at once,
     await page.keyboard.press('Escape')
     await details.waitFor({ state: 'detached' })
-    await focused("control-2's store, leads") // and back.
+    await focused("control-2's store, leader") // and back.
   })
 
   await t.test('a damaged file says why, and leaves what was shown; a whole one takes its place', async t => {
@@ -81,7 +81,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
   await t.test('a trace of a cluster has times of day, in the zone of the browser', async t => {
     const live = trace.replace('"simulator"', '"cluster"').replace('"beganMs":0', `"beganMs":${new Date(2026, 5, 1, 14, 3, 0).getTime()}`)
     await page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from(live) })
-    await page.getByRole('button', { name: /^14:03:04\.006 .*store leads/ }).waitFor()
+    await page.getByRole('button', { name: /^14:03:04\.006 .*store becomes leader/ }).waitFor()
     t.equal(await moment(), '14:03:09.000')
   })
 
@@ -91,10 +91,10 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
       await page.setViewportSize({ width, height: 800 })
       t.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${width} pixels`)
     }
-    await page.getByRole('navigation', { name: 'Stage' }).waitFor()
-    await page.getByRole('button', { name: /'s store, leads$/ }).click()
+    await page.getByRole('navigation', { name: 'Machines' }).waitFor()
+    await page.getByRole('button', { name: /'s store, leader$/ }).click()
     await page.keyboard.press('?')
-    await page.getByRole('region', { name: 'Signs and keys' }).waitFor()
+    await page.getByRole('region', { name: 'Legend and shortcuts' }).waitFor()
     await page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from('?') })
     await page.locator('.notice .bad').waitFor()
     for (const width of [1280, 800, 390]) {

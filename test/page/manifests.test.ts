@@ -29,12 +29,12 @@ const apply = (text: string) => performed(client => applyText(client, text))
 t.test('what is written is applied, one after the other', async t => {
   const two =
     'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {at: 9:30}\n---\n---\nkind: Namespace\r\napiVersion: v1\r\nmetadata: {name: shop}\n'
-  t.strictSame(await apply(two), { ok: true, text: 'ConfigMap a, Namespace shop are applied.' })
+  t.strictSame(await apply(two), { ok: true, text: 'ConfigMap a, Namespace shop were applied.' })
   t.hasStrict(await cluster.get('/api/v1/namespaces/default/configmaps/a'), { body: { data: { at: '9:30' } } })
   const items = ['b', 'c'].map(name => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'shop' } }))
   t.hasStrict(await apply(JSON.stringify({ apiVersion: 'v1', kind: 'List', items })), { ok: true })
   t.hasStrict(await performed(client => removeObject(client, items[0])), { ok: true })
-  t.match(await performed(client => removeObject(client, items[0])), { ok: false, text: /is gone already/ })
+  t.match(await performed(client => removeObject(client, items[0])), { ok: false, text: /was already deleted/ })
 })
 
 t.test('what is wrong is said, with what was done before it', async t => {
@@ -43,12 +43,12 @@ t.test('what is wrong is said, with what was done before it', async t => {
     ['# nothing', /no object/],
     ['hello', /needs apiVersion/],
     ['apiVersion: v1\nkind: Pod', /needs apiVersion, kind and metadata.name/],
-    ['a: [1', /no YAML/],
+    ['a: [1', /not valid YAML/],
     [`${good}kind: Pod`, /^Object 2 needs/],
-    [`${good}apiVersion: v2\nkind: Cat\nmetadata: {name: tom}`, /^Cat tom: this cluster has no kind Cat in v2.*ConfigMap good is applied/],
-    [`${good}apiVersion: v1\nkind: ConfigMap\nmetadata: {name: Bad_}`, /^ConfigMap Bad_: .*Invalid value.*ConfigMap good is applied/],
+    [`${good}apiVersion: v2\nkind: Cat\nmetadata: {name: tom}`, /^Cat tom: this cluster has no kind Cat in v2.*ConfigMap good was applied/],
+    [`${good}apiVersion: v1\nkind: ConfigMap\nmetadata: {name: Bad_}`, /^ConfigMap Bad_: .*Invalid value.*ConfigMap good was applied/],
     ['apiVersion: ../../x\nkind: Cat\nmetadata: {name: tom}', /no kind Cat/],
-    [good.repeat(1001), /up to 1000/]
+    [good.repeat(1001), /the limit is 1000/]
   ] as const
   for (const [text, says] of rows) t.match(await apply(text), { ok: false, text: says }, text.slice(0, 60))
 })
@@ -62,11 +62,11 @@ t.test('each kind is scaled and restarted as kubectl allows it', async t => {
   const change = (object: any, action: object) =>
     performed(client => changeObjects(client, { key: 'it', ...action } as never, object, 1_500))
   const rows = [
-    [workload('Deployment', 'a'), /is scaled to 3/, /is restarted/],
-    [workload('Deployment', 'paused', { paused: true }), /is scaled to 3/, /is paused and cannot/],
-    [workload('StatefulSet', 'a'), /is scaled to 3/, /is restarted/],
-    [workload('DaemonSet', 'a'), /cannot be scaled/, /is restarted/],
-    [workload('ReplicaSet', 'a'), /is scaled to 3/, /cannot be restarted/]
+    [workload('Deployment', 'a'), /was scaled to 3/, /was restarted/],
+    [workload('Deployment', 'paused', { paused: true }), /was scaled to 3/, /is paused and cannot/],
+    [workload('StatefulSet', 'a'), /was scaled to 3/, /was restarted/],
+    [workload('DaemonSet', 'a'), /cannot be scaled/, /was restarted/],
+    [workload('ReplicaSet', 'a'), /was scaled to 3/, /cannot be restarted/]
   ] as const
   for (const [object, scaledText, restartedText] of rows) {
     await apply(JSON.stringify(object))
@@ -80,6 +80,6 @@ t.test('each kind is scaled and restarted as kubectl allows it', async t => {
       restarted.ok ? { 'kubectl.kubernetes.io/restartedAt': '1970-01-01T00:00:01Z' } : undefined
     )
   }
-  t.match(await change(rows[0][0], { action: 'restart' }), { ok: false, text: /within this second/ })
+  t.match(await change(rows[0][0], { action: 'restart' }), { ok: false, text: /less than a second ago/ })
   t.match(await change(workload('Deployment', 'gone'), { action: 'scale', replicas: 1 }), { ok: false, text: /not found/ })
 })

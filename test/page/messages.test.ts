@@ -27,9 +27,9 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
   const { chronicle, trace } = played()
   const { page, faults } = await openTrace(t, trace, timeout)
   await page.getByRole('tab', { name: 'Messages' }).click()
-  const lookAt = us => page.getByRole('slider', { name: 'Moment looked at' }).fill(String(us))
+  const lookAt = us => page.getByRole('slider', { name: 'Displayed time' }).fill(String(us))
   /** The less it is, the nearer to a mark one can look without being taken there. */
-  const show = label => page.getByRole('combobox', { name: 'How much time is shown' }).selectOption({ label })
+  const show = label => page.getByRole('combobox', { name: 'Timeline range' }).selectOption({ label })
   const maker = makerOf(chronicle, 'deployments/default/web')
 
   await t.test('the list has the messages of the trace in that time, and the diagram says as many', async t => {
@@ -52,11 +52,11 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
   })
 
   await t.test('a request is followed to the containers', async t => {
-    await page.locator('.message-list').getByText('root/you → control-0/apiserver asks to change deployments/default/web').click()
+    await page.locator('.message-list').getByText('root/you → control-0/apiserver asks to patch deployments/default/web').click()
     const steps = page.getByRole('complementary', { name: 'Causes and consequences' })
     await steps.getByText('scheduler binds 4 pods').waitFor()
     await steps
-      .getByText(/kubelet changes the status of .*: running and ready/)
+      .getByText(/kubelet patches the status of .*: running and ready/)
       .first()
       .waitFor()
     await page.keyboard.press('Escape')
@@ -69,21 +69,21 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     await show('all')
     await lookAt(second)
     await search.fill('root/you deployments web')
-    await page.getByRole('button', { name: 'Look at other times' }).click()
-    await page.locator('.message-list').getByText('root/you → control-0/apiserver asks to change deployments/default/web').waitFor()
+    await page.getByRole('button', { name: 'Find the nearest match' }).click()
+    await page.locator('.message-list').getByText('root/you → control-0/apiserver asks to patch deployments/default/web').waitFor()
     await search.fill('nobody ever said that')
-    await page.getByRole('button', { name: 'Look at other times' }).click()
-    await page.getByText('No message that is still known is like that.').waitFor()
+    await page.getByRole('button', { name: 'Find the nearest match' }).click()
+    await page.getByText('No recorded message matches.').waitFor()
     await search.fill('')
     t.pass()
   })
 
   await t.test('Raft says who leads, and how it was elected', async t => {
     await page.getByRole('tab', { name: 'Raft' }).click()
-    await page.getByRole('heading', { name: /control-0 leads term 1/ }).waitFor()
-    t.equal(await page.getByRole('button', { name: /, leads, term 1: show details$/ }).count(), 1)
+    await page.getByRole('heading', { name: /control-0 is the leader of term 1/ }).waitFor()
+    t.equal(await page.getByRole('button', { name: /, leader, term 1: show details$/ }).count(), 1)
     t.equal(await page.getByRole('button', { name: /time out now$|drop it$/i }).count(), 0, 'nothing can be done to a trace')
-    await page.getByText(/Only in kabuki playground can you drop a message/).waitFor()
+    await page.getByText(/To drop a message or make a member time out, use kabuki playground/).waitFor()
     await page.getByRole('heading', { name: /is elected in term 1/ }).waitFor()
   })
   t.strictSame(faults, [])

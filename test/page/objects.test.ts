@@ -45,13 +45,13 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
 
   await t.test('what is wrong stands first; by keys to what it is and what became of it', async t => {
     await show('Objects')
-    await page.getByText(/^1 (workload|of \d workloads) not as asked for/).waitFor()
+    await page.getByText(/^1 (workload|of \d workloads) unhealthy/).waitFor()
     await page.getByRole('tree', { name: 'Objects' }).focus()
     for (const key of ['ArrowDown', 'ArrowDown', 'Enter']) await page.keyboard.press(key)
     const details = page.getByRole('region', { name: 'Pod web-1' })
     await details.getByText(`ErrImagePull: ${evil}`).waitFor()
     await details.getByRole('button', { name: 'Terminal' }).click()
-    await details.getByText('A trace has no logs, and nothing runs in it.').waitFor()
+    await details.getByText('A trace does not include logs or a terminal.').waitFor()
     await details.getByRole('button', { name: 'Deployment web' }).click()
     t.match(await page.getByRole('region', { name: 'Deployment web' }).textContent(), /3\.000 sspec\.replicas 2 3/)
     t.equal(await page.getByRole('button', { name: 'Delete' }).count(), 0, 'nothing can be done to a file')
@@ -67,12 +67,12 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
 
   await t.test('why a pod is on its node, who watches, and how long it took', async t => {
     await show('Scheduling')
-    await page.getByText('Only a could take it.').waitFor()
+    await page.getByText('The pod fit only on a.').waitFor()
     await page.getByText('Insufficient cpu').waitFor()
     await show('Watches')
     t.match(await page.locator('.watches').textContent(), /control-0\/scheduler/)
     await show('Load')
-    await page.getByText('1 answers: half within 4 ms').waitFor()
+    await page.getByText('1 responses: median 4 ms').waitFor()
   })
 
   await t.test('nothing is wider than the page, and no name was markup', async t => {

@@ -19,23 +19,23 @@ export const isActionName = (name: unknown): boolean => isObjectActionName(name)
 
 /** What came from elsewhere as an action, or why it is none. */
 export function readAction(value: unknown): Action | string {
-  if (typeof value !== 'object' || value === null) return 'a deed is an object'
+  if (typeof value !== 'object' || value === null) return 'an action must be an object'
   const fields: Fields = 'deed' in value ? fromDeed(value) : (value as Fields)
   const { action } = fields
-  if (!isActionName(action)) return `there is no deed ${JSON.stringify(action)}`
+  if (!isActionName(action)) return `unknown action ${JSON.stringify(action)}`
   if (isRaftActionName(action)) return readRaftAction(action, fields)
   return isObjectActionName(action) ? objectActionIn(action, fields) : faultIn(fields)
 }
 
 function objectActionIn(action: ObjectAction['action'], { text, key, replicas }: Fields): ObjectAction | string {
   if (action !== 'apply') {
-    if (typeof key !== 'string' || key === '' || key.length > keyLengthMax) return `${action} what?`
+    if (typeof key !== 'string' || key === '' || key.length > keyLengthMax) return `${action} needs the key of an object`
     if (action !== 'scale') return { action, key }
     const isCount = typeof replicas === 'number' && Number.isInteger(replicas) && replicas >= 0 && replicas <= replicasMax
-    return isCount ? { action, key, replicas } : `replicas is a whole number from 0 to ${replicasMax}`
+    return isCount ? { action, key, replicas } : `replicas must be a whole number from 0 to ${replicasMax}`
   }
-  if (typeof text !== 'string' || text.trim() === '') return 'apply what?'
-  return text.length > textLengthMax ? `that is too much at once: up to ${textLengthMax / 1024} KiB` : { action, text }
+  if (typeof text !== 'string' || text.trim() === '') return 'apply needs YAML or JSON text'
+  return text.length > textLengthMax ? `the text is too large: the limit is ${textLengthMax / 1024} KiB` : { action, text }
 }
 
 /** The route was released with this form: `{ deed: 'cut', target: 'worker-1', other: 'control-0' }`. */

@@ -36,39 +36,39 @@ export function choicesFor(subject: Subject, manner: Manner): Choice[] {
   const targets = [target]
   if (state === 'down') {
     const starts = {
-      title: 'Start again',
-      hint: 'It comes back with what its disks have kept.',
+      title: 'Restart',
+      hint: 'It restarts with the data on its disks.',
       fault: { action: 'resume', targets },
       isHarm: false
     } as const
     return isMachine ? [starts, ...linkChoices(subject, manner)] : [starts]
   }
   const { stayDown } = manner
-  const back = stayDown || state === 'paused' ? 'It stays down until you start it again.' : 'It is started again by itself.'
-  const after = subject.leads ? ` Another has to lead meanwhile.` : ''
+  const back = stayDown || state === 'paused' ? 'It stays down until you restart it.' : 'It restarts automatically.'
+  const after = subject.leads ? ' A new leader must be elected.' : ''
   const kill: Choice = {
     title: 'Kill',
-    hint: `It dies at once; its disks keep everything. ${back}${after}`,
+    hint: `It dies immediately, and its disks keep all data. ${back}${after}`,
     fault: { action: 'kill', targets, stayDown },
     isHarm: true
   }
   const power: Choice = {
     title: 'Cut the power',
-    hint: `It falls silent at once, and loses what it had not yet saved. ${back}${after}`,
+    hint: `It stops without warning and loses data that was not synced to disk. ${back}${after}`,
     fault: { action: 'kill', targets, power: true, stayDown },
     isHarm: true
   }
   const pause: Choice =
     state === 'paused'
       ? {
-          title: 'Let it go on',
-          hint: 'It goes on where it stood, and does not know how long that was.',
+          title: 'Resume',
+          hint: 'It continues where it stopped, unaware of how long it was paused.',
           fault: { action: 'resume', targets },
           isHarm: false
         }
       : {
           title: 'Pause',
-          hint: 'It stands still and answers nobody, as a machine that hangs.',
+          hint: 'It freezes and stops responding, like a hung machine.',
           fault: { action: 'pause', targets },
           isHarm: true
         }
@@ -82,7 +82,7 @@ export function apiLinkChoice({ target, isHindered }: Subject): Choice | undefin
     ? { title: 'Heal its link', hint: 'It will reach the API again.', fault: { action: 'heal', targets: [target] }, isHarm: false }
     : {
         title: 'Cut from the API',
-        hint: 'It and the API hear nothing of each other, until you heal it. Its pods go on.',
+        hint: 'It cannot reach the API until you heal the link. Its pods keep running.',
         fault: { action: 'cut', targets: [target] },
         isHarm: true
       }
@@ -94,7 +94,7 @@ function linkChoices({ target, isHindered }: Subject, { other, delayMs }: Manner
   const harms: Choice[] = [
     {
       title: 'Cut off',
-      hint: `It and ${whom} hear nothing of each other, until you heal it.`,
+      hint: `It and ${whom} cannot reach each other until you heal the link.`,
       fault: { action: 'cut', targets },
       isHarm: true
     },
@@ -107,7 +107,7 @@ function linkChoices({ target, isHindered }: Subject, { other, delayMs }: Manner
   ]
   const heal: Choice = {
     title: 'Heal links',
-    hint: `It and ${whom} reach each other as usual.`,
+    hint: `It and ${whom} can reach each other normally again.`,
     fault: { action: 'heal', targets },
     isHarm: false
   }

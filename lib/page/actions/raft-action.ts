@@ -24,12 +24,10 @@ export function readRaftAction(action: RaftAction['action'], fields: Readonly<Re
   const given = Array.isArray(names) && names.every(isTarget) ? names : []
   const targets = [...new Set(given.map(name => (name.includes('/') ? name : `${name}/store`)))]
   if (action === 'timeout')
-    return targets.length > 0 && targets.length <= targetsMax
-      ? { action, targets }
-      : `timeout takes 1 to ${targetsMax} members of the store`
-  if (targets.length !== 2) return 'drop takes two members of the store: the sender and the receiver'
+    return targets.length > 0 && targets.length <= targetsMax ? { action, targets } : `timeout takes 1 to ${targetsMax} store members`
+  if (targets.length !== 2) return 'drop takes two store members: the sender and the receiver'
   if (message === undefined) return { action, targets }
-  return /^[1-9]\d{0,14}$/.test(String(message)) ? { action, targets, message: Number(message) } : 'drop takes the number of a message'
+  return /^[1-9]\d{0,14}$/.test(String(message)) ? { action, targets, message: Number(message) } : 'drop takes a message number'
 }
 
 export const raftSentence = ({ action, targets }: RaftAction): string =>

@@ -44,10 +44,10 @@ export function accessOf({ path: asked, headers }: Pick<HttpRequest, 'path' | 'h
   const [, given = '', ...rest] = pathname.split('/')
   if (!isSame(given, token)) return { reply: { status: 401, headers: guards, body: new Uint8Array(0) } }
   const { host = '', origin } = headers
-  if (!hostForm.test(host)) return { reply: sentence(403, 'this page is for 127.0.0.1 and localhost, under no other name') }
-  if (origin !== undefined && origin !== `http://${host}`) return { reply: sentence(403, 'another origin may not use this page') }
+  if (!hostForm.test(host)) return { reply: sentence(403, 'the dashboard is only served at 127.0.0.1 and localhost') }
+  if (origin !== undefined && origin !== `http://${host}`) return { reply: sentence(403, 'cross-origin requests are not allowed') }
   // The page's files are named relative to it.
-  if (rest.length === 0) return { reply: sentence(308, 'the page is one / further', { location: `/${token}/` }) }
+  if (rest.length === 0) return { reply: sentence(308, 'redirecting to the dashboard', { location: `/${token}/` }) }
   return { path: rest.join('/'), query: queries.join('?') }
 }
 

@@ -90,16 +90,16 @@ export class PageServer {
     if (admission.reply !== undefined) return this.#reply(request.id, admission.reply)
     if (isTicket) {
       this.#tickets.delete(first)
-      return this.#reply(request.id, sentence(303, 'the page is elsewhere', { location: `/${token}/` }))
+      return this.#reply(request.id, sentence(303, 'redirecting to the dashboard', { location: `/${token}/` }))
     }
     const { path, query } = admission
     const control = controlRoutes.get(path)
     const method = path === 'deed' ? 'POST' : (control?.verb ?? 'GET')
     if (request.method !== method) {
-      return this.#reply(request.id, sentence(405, `${request.method} is not for that: it is ${method}`, { allow: method }))
+      return this.#reply(request.id, sentence(405, `${request.method} is not allowed here: use ${method}`, { allow: method }))
     }
     if (path !== 'terminal' && request.headers.upgrade?.toLowerCase() === 'websocket') {
-      return this.#reply(request.id, sentence(400, 'only the terminal is a WebSocket'))
+      return this.#reply(request.id, sentence(400, 'only the terminal accepts a WebSocket'))
     }
     if (path === 'deed') this.#ctx.run(this.#answer(request.id, this.#perform(request)))
     else if (path === 'logs' || path === 'terminal') this.#ctx.run(this.#answer(request.id, this.#podStreams.relay(path, query, request)))
@@ -128,7 +128,7 @@ export class PageServer {
 
   *#file(name: string): Flow<Reply> {
     const type = types[/^[\w-]+\.(\w+)$/.exec(name)?.[1] ?? '']
-    const none = sentence(404, 'there is no such page here')
+    const none = sentence(404, 'not found')
     if (type === undefined) return none
     const file = yield* ask(this.#ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: `page/${name}` })
     if (!file.ok) return none
@@ -149,13 +149,13 @@ export class PageServer {
 
   #save(id: number, forText: string): void {
     const forMs = forText === '' ? 0 : Number(forText)
-    if (!(forMs >= 0 && forMs <= savedMsMax)) return this.#reply(id, sentence(400, `for how long? up to ${savedMsMax} ms`))
+    if (!(forMs >= 0 && forMs <= savedMsMax)) return this.#reply(id, sentence(400, `"for" must be a duration of up to ${savedMsMax} ms`))
     this.#tell(id, { forMs })
   }
 
   #tell(id: number, wish: Extent): void {
     if (this.#tellings.size >= tellingsMax) {
-      return this.#reply(id, sentence(503, `${tellingsMax} pages of this cluster are open already: close one`))
+      return this.#reply(id, sentence(503, `${tellingsMax} dashboards are already open for this cluster: close one`))
     }
     const telling = new Telling(this.#ctx, this.#witness, { id, name: this.#name, title: this.#options.title, ...wish })
     this.#tellings.set(id, this.#ctx.run(this.#whole(id, telling)))
@@ -177,10 +177,10 @@ export class PageServer {
   // Actions ----------------------------------------------------------------------------------------------
 
   *#perform({ body, fault }: HttpRequest): Flow<Reply> {
-    if (fault === 'too large') return sentence(413, `that is too much at once: up to ${bodyBytesMax >> 20} MiB`)
+    if (fault === 'too large') return sentence(413, `the request is too large: the limit is ${bodyBytesMax >> 20} MiB`)
     const action = actionIn(body)
     if (typeof action === 'string') return sentence(400, action)
-    if (isRaftAction(action)) return sentence(400, `only a cluster under virtual time can do ${action.action}: open \`kabuki playground\``)
+    if (isRaftAction(action)) return sentence(400, `${action.action} needs a simulated cluster: run \`kabuki playground\``)
     if (isFault(action)) return yield* this.#inject(action)
     const { ok, text } = yield* this.#change(action)
     return sentence(ok ? 200 : 422, text)
@@ -193,7 +193,7 @@ export class PageServer {
 
   *#passOn(method: string, { body, fault }: HttpRequest): Flow<Reply> {
     if (fault === 'too large' || body.length > passedBytesMax)
-      return sentence(413, `that is too much at once: up to ${passedBytesMax >> 10} KiB`)
+      return sentence(413, `the request is too large: the limit is ${passedBytesMax >> 10} KiB`)
     const params = body.length === 0 ? {} : jsonIn(body)
     if (params === undefined) return sentence(400, 'the body must be JSON')
     const answer = yield* this.#control(method, params)
@@ -208,7 +208,7 @@ export class PageServer {
 
   *#change(action: ObjectAction): Flow<{ readonly ok: boolean; readonly text: string }> {
     const object = 'key' in action ? yield* this.#witness.named(action.key) : undefined
-    if ('key' in action && object === undefined) return { ok: false, text: `there is no ${action.key}` }
+    if ('key' in action && object === undefined) return { ok: false, text: `${action.key} does not exist` }
     const atUs = this.#witness.clock.nowUs()
     this.#witness.tell([{ what: 'deed', atUs, deed: action.action, text: sentenceOf(action), targets: [], isHarm: false }])
     return yield* changeObjects(this.#api, action, object, this.#ctx.clusterMs)
@@ -217,7 +217,7 @@ export class PageServer {
 
 function actionIn(body: Uint8Array): Action | string {
   const value = jsonIn(body)
-  return value === undefined ? 'a deed is an object in JSON' : readAction(value)
+  return value === undefined ? 'an action must be a JSON object' : readAction(value)
 }
 
 function jsonIn(body: Uint8Array): unknown {

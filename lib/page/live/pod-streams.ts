@@ -36,10 +36,10 @@ export class PodStreams {
   *relay(route: PodRoute, query: string, { id, headers }: HttpRequest): Flow<Reply | undefined> {
     const path = apiPathOf(route, query)
     if (typeof path !== 'string') return path
-    if (this.#api === undefined) return sentence(501, 'this page has no certificate for the API server: use kubectl')
+    if (this.#api === undefined) return sentence(501, 'the dashboard has no certificate for the API server: use kubectl')
     const open = this.#open[route]
     if (open.size >= podStreamsMax) {
-      return sentence(429, `${podStreamsMax} ${route === 'logs' ? 'logs' : 'terminals'} of this cluster are open already: close one`)
+      return sentence(429, `${podStreamsMax} ${route === 'logs' ? 'logs' : 'terminals'} are already open for this cluster: close one`)
     }
     const handshake = handshakeFields.flatMap(name => (headers[name] === undefined ? [] : [[name, headers[name]]]))
     open.add(id)
@@ -58,7 +58,7 @@ export class PodStreams {
     })
     if (relayed.ok) return undefined
     open.delete(id)
-    return sentence(502, `the API server does not answer (${relayed.error.code}): \`kabuki status\` says why`)
+    return sentence(502, `the API server is not responding (${relayed.error.code}): run \`kabuki status\` to see why`)
   }
 
   gone(id: number): void {
@@ -68,14 +68,16 @@ export class PodStreams {
 
 function apiPathOf(route: PodRoute, query: string): string | Reply {
   const [namespace, pod, container] = ['namespace', 'pod', 'container'].map(name => queryValue(query, name))
-  if (![namespace, pod, container].every(name => nameForm.test(name ?? ''))) return sentence(400, 'name a namespace, a pod and a container')
+  if (![namespace, pod, container].every(name => nameForm.test(name ?? '')))
+    return sentence(400, 'namespace, pod and container are required')
   const base = `/api/v1/namespaces/${namespace}/pods/${pod}`
   if (route === 'terminal') {
     const command = shell.map(word => `command=${encodeURIComponent(word)}`).join('&')
     return `${base}/exec?container=${container}&stdin=true&stdout=true&tty=true&${command}`
   }
   const lines = Number(queryValue(query, 'lines') || tailLinesMax)
-  if (!(Number.isInteger(lines) && lines >= 0 && lines <= tailLinesMax)) return sentence(400, `how many lines? up to ${tailLinesMax}`)
+  if (!(Number.isInteger(lines) && lines >= 0 && lines <= tailLinesMax))
+    return sentence(400, `"lines" must be a whole number up to ${tailLinesMax}`)
   const run = queryValue(query, 'previous') === 'true' ? 'previous' : 'follow'
   return `${base}/log?container=${container}&${run}=true&timestamps=true&tailLines=${lines}`
 }

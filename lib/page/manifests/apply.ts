@@ -32,7 +32,7 @@ export function* applyText(api: ApiClient, text: string): Flow<Answer> {
     const answer = typeof found === 'string' ? found : yield* api.patch(found, at, object, { type: 'apply', force: true })
     const fault = typeof answer === 'string' ? answer : answer.ok ? undefined : answer.error.message
     if (fault !== undefined) {
-      const before = applied.length === 0 ? '' : ` Before it ${listed(applied)}.`
+      const before = applied.length === 0 ? '' : ` Before this error, ${listed(applied)}.`
       return { ok: false, text: `${nameOf(object)}: ${fault}.${before}` }
     }
     applied.push(nameOf(object))
@@ -45,15 +45,15 @@ export function* removeObject(api: ApiClient, object: Reference): Flow<Answer> {
   const found = yield* resourceOf(api, object)
   if (typeof found === 'string') return { ok: false, text: found }
   const answer = yield* api.delete(found, object.metadata, { propagationPolicy: 'Background' })
-  if (answer.ok) return { ok: true, text: `${nameOf(object)} is deleted.` }
-  return { ok: false, text: isNotFound(answer) ? `${nameOf(object)} is gone already.` : `${nameOf(object)}: ${answer.error.message}.` }
+  if (answer.ok) return { ok: true, text: `${nameOf(object)} was deleted.` }
+  return { ok: false, text: isNotFound(answer) ? `${nameOf(object)} was already deleted.` : `${nameOf(object)}: ${answer.error.message}.` }
 }
 
 export const nameOf = ({ kind, metadata }: Reference): string => `${kind} ${metadata.name}`
 
 function listed(names: readonly string[]): string {
   const shown = names.length > 4 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ')
-  return `${shown} ${names.length === 1 ? 'is' : 'are'} applied`
+  return `${shown} ${names.length === 1 ? 'was' : 'were'} applied`
 }
 
 // Reading --------------------------------------------------------------------------------------------
@@ -64,12 +64,12 @@ export function readObjects(text: string): readonly Reference[] | string {
   try {
     objects = objectsIn(readDocuments(text))
   } catch (error) {
-    return `The text is no YAML: ${(error as Error).message.replace(/^yaml: |:$/g, '')}.`
+    return `The text is not valid YAML: ${(error as Error).message.replace(/^yaml: |:$/g, '')}.`
   }
-  if (objects.length > objectsMax) return `These are ${objects.length} objects; at once up to ${objectsMax} are applied.`
+  if (objects.length > objectsMax) return `The text has ${objects.length} objects, and the limit is ${objectsMax}.`
   const at = objects.findIndex(object => !isManifest(object) || typeof (object.metadata.namespace ?? '') !== 'string')
   if (at >= 0) return `Object ${at + 1} needs apiVersion, kind and metadata.name.`
-  return objects.length === 0 ? 'There is no object in the text.' : (objects as readonly Reference[])
+  return objects.length === 0 ? 'The text contains no objects.' : (objects as readonly Reference[])
 }
 
 // Finding --------------------------------------------------------------------------------------------

@@ -19,7 +19,7 @@ const refused = (text: string): Answer => ({ ok: false, text })
 /** `object` is what the action's key stands for, and `clusterMs` the cluster's time of day. */
 export function* changeObjects(api: ApiClient, action: ObjectAction, object: Reference | undefined, clusterMs: number): Flow<Answer> {
   if (action.action === 'apply') return yield* applyText(api, action.text)
-  if (object === undefined) return refused(`There is no ${action.key}.`)
+  if (object === undefined) return refused(`${action.key} does not exist.`)
   if (action.action === 'scale') return yield* scale(api, object, action.replicas)
   return yield* action.action === 'remove' ? removeObject(api, object) : restart(api, object, formatTime(clusterMs))
 }
@@ -27,17 +27,17 @@ export function* changeObjects(api: ApiClient, action: ObjectAction, object: Ref
 /** As `kubectl scale`: a merge patch of the subresource, so admission sees a Scale. */
 function* scale(api: ApiClient, object: Reference, replicas: number): Flow<Answer> {
   const name = nameOf(object)
-  if (!scaledKinds.includes(object.kind)) return refused(`${name} cannot be scaled here. These can: ${scaledKinds.join(', ')}.`)
+  if (!scaledKinds.includes(object.kind)) return refused(`${name} cannot be scaled here. Supported kinds: ${scaledKinds.join(', ')}.`)
   const resource = yield* resourceOf(api, object)
   if (typeof resource === 'string') return refused(resource)
   const answer = yield* api.patch(resource, object.metadata, { spec: { replicas } }, { subresource: 'scale' })
-  return answer.ok ? { ok: true, text: `${name} is scaled to ${replicas}.` } : refused(`${name}: ${answer.error.message}.`)
+  return answer.ok ? { ok: true, text: `${name} was scaled to ${replicas}.` } : refused(`${name}: ${answer.error.message}.`)
 }
 
 /** As `kubectl rollout restart`: the template gets the time as an annotation, and the workload's own strategy replaces the pods. */
 function* restart(api: ApiClient, object: Reference, time: string): Flow<Answer> {
   const name = nameOf(object)
-  if (!restartedKinds.includes(object.kind)) return refused(`${name} cannot be restarted. These can: ${restartedKinds.join(', ')}.`)
+  if (!restartedKinds.includes(object.kind)) return refused(`${name} cannot be restarted. Supported kinds: ${restartedKinds.join(', ')}.`)
   const resource = yield* resourceOf(api, object)
   if (typeof resource === 'string') return refused(resource)
   const before = yield* api.get(resource, object.metadata)
@@ -45,8 +45,8 @@ function* restart(api: ApiClient, object: Reference, time: string): Flow<Answer>
   const { paused, template } = (before.value as Workload).spec ?? {}
   if (paused === true) return refused(`${name} is paused and cannot be restarted: resume its rollout first.`)
   if (template?.metadata?.annotations?.[restartedAt] === time)
-    return refused(`${name} was restarted within this second: wait, and try again.`)
+    return refused(`${name} was restarted less than a second ago. Wait and try again.`)
   const patch = { spec: { template: { metadata: { annotations: { [restartedAt]: time } } } } }
   const answer = yield* api.patch(resource, object.metadata, patch, { type: 'strategic' })
-  return answer.ok ? { ok: true, text: `${name} is restarted.` } : refused(`${name}: ${answer.error.message}.`)
+  return answer.ok ? { ok: true, text: `${name} was restarted.` } : refused(`${name}: ${answer.error.message}.`)
 }

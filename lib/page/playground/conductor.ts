@@ -120,7 +120,8 @@ export class Conductor {
     if (us >= Math.max(this.nowUs, this.#recordedUs)) return
     this.#recordedUs = 0
     const deeds = this.#playground.deeds.filter(({ atUs }) => atUs <= us)
-    for (const { id } of this.#questions) this.#audience.answered(id, { ok: false, text: 'That did not happen: it goes on from before.' })
+    for (const { id } of this.#questions)
+      this.#audience.answered(id, { ok: false, text: 'The action was discarded because the run was rewound.' })
     this.#questions = []
     this.#wishes = []
     this.#records = []
@@ -139,7 +140,7 @@ export class Conductor {
       this.#audience.did([...this.#playground.deeds])
     }
     if (!pending.done && this.#pacing.speed === 0)
-      this.#audience.answered(id, { ok: true, text: `${sentenceOf(action)}: it happens as time goes on.` })
+      this.#audience.answered(id, { ok: true, text: `${sentenceOf(action)}. This takes effect when you resume time.` })
     else this.#questions.push({ id, pending })
   }
 
@@ -173,7 +174,7 @@ export class Conductor {
     this.#dueUs = this.nowUs
     if (isThere) return this.#caughtUp()
     if (this.nowUs < this.#toldUs + tellEveryUs) return
-    this.#audience.told(`Playing: ${seconds(this.nowUs)}${'atUs' in goal ? ` of ${seconds(goal.atUs)}` : ''} s`)
+    this.#audience.told(`Running: ${seconds(this.nowUs)}${'atUs' in goal ? ` of ${seconds(goal.atUs)}` : ''} s`)
     this.#toldUs = this.nowUs
   }
 

@@ -62,10 +62,10 @@ const countMax = 1_000_000
 class Damage extends Error {}
 
 const damaged = (what: string): never => {
-  throw new Damage(`This link is damaged: ${what}. Ask for it again, or open the page without what stands behind the #.`)
+  throw new Damage(`This link is invalid: ${what}. Ask for a new link, or remove everything after the #.`)
 }
 const later = (what: string): never => {
-  throw new Damage(`This link was made by a later kabuki: here ${what} is not known. Open it with that one.`)
+  throw new Damage(`This link needs a newer version of kabuki: this version does not support ${what}.`)
 }
 
 // Writing --------------------------------------------------------------------------------------------
@@ -108,7 +108,7 @@ const escaped = (text: string): string =>
   )
 
 const unescaped = (text: string): string =>
-  percentDecoded(text.replaceAll('+', '%20').replaceAll('~', '%0A')) ?? damaged('it holds signs that stand for nothing')
+  percentDecoded(text.replaceAll('+', '%20').replaceAll('~', '%0A')) ?? damaged('it contains a bad percent escape')
 
 // Reading --------------------------------------------------------------------------------------------
 
@@ -134,9 +134,9 @@ function fieldsOf(text: string): ReadonlyMap<string, string> {
   for (const part of text.replace(/^#/, '').split('&')) {
     if (part === '') continue
     const at = part.indexOf('=')
-    if (at < 1) damaged(`"${part.slice(0, 40)}" says nothing`)
+    if (at < 1) damaged(`"${part.slice(0, 40)}" is not a name=value pair`)
     const name = part.slice(0, at)
-    if (fields.has(name)) damaged(`${name} stands in it twice`)
+    if (fields.has(name)) damaged(`${name} appears twice`)
     fields.set(name, part.slice(at + 1))
   }
   return fields
@@ -147,7 +147,7 @@ function linkOf(fields: ReadonlyMap<string, string>, spelling: Spelling): Playgr
   for (const name of fields.keys()) if (!known.includes(name)) later(`"${name.slice(0, 40)}"`)
   const [at, span] = ['at', 'span'].map(name => fields.get(name))
   const view = fields.get('view')
-  if (view !== undefined && !/^[a-z][a-z-]{0,31}$/.test(view)) damaged('its view has no name')
+  if (view !== undefined && !/^[a-z][a-z-]{0,31}$/.test(view)) damaged('view is not a valid name')
   const shown = {
     ...(span === undefined ? {} : { spanUs: Math.max(1, timeOf(span)) }),
     ...(view === undefined ? {} : { view })
@@ -161,7 +161,7 @@ function linkOf(fields: ReadonlyMap<string, string>, spelling: Spelling): Playgr
 
 function simOf(text: string, fields: ReadonlyMap<string, string>): SimLink['sim'] {
   const [workload = '', seed = '', rest] = text.split(':')
-  if (!/^[a-z]{1,32}$/.test(workload) || rest !== undefined) damaged('sim names a workload and a seed, such as kubernetes:7')
+  if (!/^[a-z]{1,32}$/.test(workload) || rest !== undefined) damaged('sim must name a workload and a seed, such as kubernetes:7')
   const number = (name: string, most = countMax): number | undefined => {
     const value = fields.get(name)
     return value === undefined ? undefined : numberOf(value, name, most)
@@ -184,12 +184,12 @@ function simOf(text: string, fields: ReadonlyMap<string, string>): SimLink['sim'
 
 function numberOf(text: string, name: string, most: number): number {
   const value = /^\d{1,10}$/.test(text) ? Number(text) : Number.NaN
-  return value <= most ? value : damaged(`${name} is a whole number up to ${most}`)
+  return value <= most ? value : damaged(`${name} must be a whole number up to ${most}`)
 }
 
 function timeOf(text: string): number {
   const ms = /^\d{1,9}(\.\d{1,3})?$/.test(text) ? Number(text) : Number.NaN
-  return ms <= atMsMax ? Math.round(ms * 1000) : damaged('its times are milliseconds, within an hour')
+  return ms <= atMsMax ? Math.round(ms * 1000) : damaged('times must be in milliseconds, up to one hour')
 }
 
 /** Words begin with a letter. */
@@ -198,19 +198,19 @@ const cueOf = (text: string): Cue => (/^[a-z]/i.test(text) ? { words: unescaped(
 function actionsOf(text: string, spelling: Spelling): readonly PlannedAction[] {
   if (text === '') return []
   const deeds = text.split(',').map(deed => plannedOf(deed, spelling))
-  if (deeds.length > actionsMax) damaged(`it has more than ${actionsMax} deeds`)
+  if (deeds.length > actionsMax) damaged(`it has more than ${actionsMax} actions`)
   const times = deeds.flatMap(action => ('atUs' in action ? [action.atUs] : []))
-  if (times.some((time, at) => at > 0 && time < (times[at - 1] ?? 0))) damaged('its deeds are not in the order of time')
+  if (times.some((time, at) => at > 0 && time < (times[at - 1] ?? 0))) damaged('its actions are not in time order')
   return deeds
 }
 
 function plannedOf(text: string, spelling: Spelling): PlannedAction {
   const [time = '', name = '', ...parts] = text.split(':')
-  if (name === '') damaged('its deeds have a time and a name')
+  if (name === '') damaged('each action needs a time and a name')
   const cue = cueOf(time)
   const isOption = (part: string): boolean => name !== 'apply' && part.includes('=') // Whoever writes YAML by hand may not escape that sign.
   const words = parts.filter(part => !isOption(part)).map(unescaped)
   const options = parts.filter(isOption).map(part => part.split(/=(.*)/, 2).map(unescaped))
-  const action = spelling.read(name, { words, options }) ?? later(`the deed "${name.slice(0, 40)}"`)
+  const action = spelling.read(name, { words, options }) ?? later(`the action "${name.slice(0, 40)}"`)
   return { ...cue, deed: typeof action === 'string' ? damaged(action) : action }
 }

@@ -56,7 +56,7 @@ export class Playground extends ScriptedWorld {
 
   #change(action: ObjectAction): Pending<Answer> {
     const object = 'key' in action ? this.#objects.referenceOf(action.key) : undefined
-    if ('key' in action && object === undefined) return refusal(`There is no ${action.key} any more.`)
+    if ('key' in action && object === undefined) return refusal(`${action.key} no longer exists.`)
     const targets = 'key' in action ? [action.key] : []
     this.#options.record({ what: 'deed', atUs: this.nowUs, deed: action.action, text: sentenceOf(action), targets, isHarm: false })
     return this.#cluster.ask(api => changeObjects(api, action, object, this.world.cluster.at(this.nowUs)))

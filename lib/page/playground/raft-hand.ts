@@ -38,20 +38,20 @@ export class RaftHand {
   perform(action: RaftAction, cluster: SimulatedCluster): Answer {
     const stranger = action.targets.find(address => !this.#members.has(address))
     if (stranger !== undefined)
-      return { ok: false, text: `${stranger} is no member of the store: ${[...this.#members.keys()].sort().join(', ')}.` }
+      return { ok: false, text: `${stranger} is not a store member. The members are ${[...this.#members.keys()].sort().join(', ')}.` }
     if (action.action === 'drop') return this.#drop(action)
     const misfit = action.targets.map(address => this.#misfitOf(address)).find(text => text !== undefined)
     if (misfit !== undefined) return { ok: false, text: misfit }
     for (const address of action.targets) cluster.hand(address, 'timeOut')
-    return { ok: true, text: `The time of ${action.targets.join(' and ')} is up.` }
+    return { ok: true, text: `The election timeout of ${action.targets.join(' and ')} has expired.` }
   }
 
   #drop({ targets: [from, to], message }: RaftAction & { readonly action: 'drop' }): Answer {
     for (const [id, { envelope, drop }] of this.#flights)
       if (envelope.from === from && envelope.to === to && (message ?? id) === id && drop())
-        return { ok: true, text: 'The message is dropped.' }
+        return { ok: true, text: 'The message was dropped.' }
     const which = message === undefined ? 'No message is' : 'That message is not'
-    return { ok: false, text: `${which} under way from ${from} to ${to}. Choose a moment before it arrives.` }
+    return { ok: false, text: `${which} in flight from ${from} to ${to}. Choose a time before it arrives.` }
   }
 
   #misfitOf(address: string): string | undefined {
@@ -60,6 +60,6 @@ export class RaftHand {
     if (state === 'running' && timeout !== undefined) return undefined
     const what =
       state !== 'running' ? state : facts?.role === 'leader' ? 'the leader' : facts?.role === 'learner' ? 'a learner' : 'starting'
-    return `${address} is ${what}, so no election timeout of it runs. Choose a follower or a candidate.`
+    return `${address} is ${what}, so it has no election timeout. Choose a follower or a candidate.`
   }
 }

@@ -84,7 +84,7 @@ export abstract class ScriptedWorld {
       this.run(Math.min(cue.atUs, untilUs))
       return this.nowUs >= cue.atUs
     }
-    return this.#playScript(untilUs) && this.#await(cue, untilUs, `Up to “${cue.words}”`) !== 'waits'
+    return this.#playScript(untilUs) && this.#await(cue, untilUs, `Waiting for “${cue.words}”`) !== 'waits'
   }
 
   /** Whether all of it is over. Time then stands where the last of it was. */
@@ -112,7 +112,7 @@ export abstract class ScriptedWorld {
     if (!isHeard && this.nowUs < patientUs) return 'waits'
     this.world.run(Math.max(this.#prompter.heardUs ?? 0, this.nowUs) / 1000)
     this.#prompter = undefined
-    if (!isHeard) this.#options.refused?.(what, `nobody says “${cue.words}” within ${patienceUs / 1_000_000} s.`)
+    if (!isHeard) this.#options.refused?.(what, `no message or event matched “${cue.words}” within ${patienceUs / 1_000_000} s.`)
     return isHeard ? 'is there' : 'in vain'
   }
 
@@ -124,7 +124,7 @@ export abstract class ScriptedWorld {
   }
 
   #do(action: Action): Pending<Answer> {
-    if (this.deeds.length >= actionsMax) return refusal(`After ${actionsMax} deeds nothing more can be done here: go back, or begin anew.`)
+    if (this.deeds.length >= actionsMax) return refusal(`A run is limited to ${actionsMax} actions. Rewind, or start a new run.`)
     const atUs = this.nowUs
     const pending = this.act(action)
     // What is refused later has sent messages meanwhile, and so belongs to the run.

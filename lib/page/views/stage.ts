@@ -49,7 +49,7 @@ export interface Part {
 
 export interface Pod {
   readonly key: string
-  readonly state: 'ready' | 'starting' | 'ending' | 'failed'
+  readonly state: 'ready' | 'starting' | 'terminating' | 'failed'
 }
 
 /** In this order; who else runs there stands among the controllers. */
@@ -133,7 +133,7 @@ function nodeTroubles(node: TracedObject | null | undefined): string[] {
   const { level, text } = healthOf(node)
   return [
     ...(!isNodeReady(node) ? ['NotReady'] : level === 'bad' ? [text] : []),
-    ...(node.spec?.unschedulable === true ? ['takes no new pods'] : [])
+    ...(node.spec?.unschedulable === true ? ['cordoned'] : [])
   ]
 }
 
@@ -150,7 +150,7 @@ function podsAt(chronicle: Chronicle, us: number): Map<string, Pod[]> {
 
 /** Undefined: it has finished. */
 function podState(pod: TracedObject): Pod['state'] | undefined {
-  if (pod.metadata.deletionTimestamp !== undefined) return 'ending'
+  if (pod.metadata.deletionTimestamp !== undefined) return 'terminating'
   const { level } = healthOf(pod)
   return level === 'over' ? undefined : level === 'good' ? 'ready' : level === 'bad' ? 'failed' : 'starting'
 }
@@ -198,7 +198,7 @@ function troubledBy(ways: readonly string[], machines: number): [name: string, o
 
 /** `4 ready, 1 starting`; empty: none. */
 export function podsInWords(pods: readonly Pod[]): string {
-  const states = ['ready', 'starting', 'ending', 'failed'] as const
+  const states = ['ready', 'starting', 'terminating', 'failed'] as const
   const counts = states.map(state => [pods.filter(pod => pod.state === state).length, state] as const).filter(([count]) => count > 0)
   return counts.length === 1 && counts[0]?.[1] === 'ready'
     ? counted(pods.length, 'pod')

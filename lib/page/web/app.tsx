@@ -112,7 +112,7 @@ function Tabs({ play, chosen }: { readonly play: Play; readonly chosen: string |
         aria-controls="stage"
         onClick={() => play.show('stage')}
       >
-        Stage
+        Machines
       </button>
       {views.map(({ name, title }) => (
         <button

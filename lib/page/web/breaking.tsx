@@ -24,18 +24,18 @@ export function Breaking({ play, subject: seen }: { readonly play: Play; readonl
   const { target, isMachine, victim } = subject
   return (
     <div class="breaking">
-      {isPast && <p class="soft">What you do happens now, not at the moment that you look at.</p>}
+      {isPast && <p class="soft">Actions apply to the cluster now, not at the time that you are viewing.</p>}
       <ul class="plain">{choices.filter(choice => !isLink(choice)).map(button)}</ul>
       {subject.state !== 'down' && (
         <label>
-          <input type="checkbox" checked={stayDown} onChange={event => setStayDown(event.currentTarget.checked)} /> and it stays down
+          <input type="checkbox" checked={stayDown} onChange={event => setStayDown(event.currentTarget.checked)} /> Keep it down
         </label>
       )}
       {isMachine && (
         <>
-          <h3>Its links</h3>
+          <h3>Network links</h3>
           <p>
-            <select aria-label="Its links to" value={other} onChange={event => setOther(event.currentTarget.value)}>
+            <select aria-label="Links to" value={other} onChange={event => setOther(event.currentTarget.value)}>
               <option value="">to all others</option>
               {othersOf(play, target).map(name => (
                 <option key={name} value={name}>
@@ -43,7 +43,7 @@ export function Breaking({ play, subject: seen }: { readonly play: Play; readonl
                 </option>
               ))}
             </select>{' '}
-            <select aria-label="Slower by" value={delayMs} onChange={event => setDelay(Number(event.currentTarget.value))}>
+            <select aria-label="Added delay" value={delayMs} onChange={event => setDelay(Number(event.currentTarget.value))}>
               {delaysMs.map(ms => (
                 <option key={ms} value={ms}>
                   by {ms} ms
@@ -64,11 +64,12 @@ export function Breaking({ play, subject: seen }: { readonly play: Play; readonl
 /** What can be done to a node whose kubelet is no actor of this cluster. */
 export function Elsewhere({ play, machine }: { readonly play: Play; readonly machine: Machine }) {
   const choice = apiLinkChoice(machineSubject(machine))
-  if (choice === undefined) return <p class="soft">This node is not of this kabuki: it can be watched here, and not broken.</p>
+  if (choice === undefined)
+    return <p class="soft">This node belongs to another kabuki process. You cannot inject faults into it from here.</p>
   const isLive = play.source.perform !== undefined && play.source.pace === undefined
   return (
     <div class="breaking">
-      <p class="soft">This node's kubelet runs outside kabuki. Only its link to the API can be broken.</p>
+      <p class="soft">This node's kubelet runs outside kabuki. You can only cut its link to the API.</p>
       {isLive && (
         <ul class="plain">
           <Button play={play} choice={choice} />

@@ -53,13 +53,13 @@ export function Crowd({ play, workers }: { readonly play: Play; readonly workers
   return (
     <div class="crowd">
       <p class="soft">
-        {workers.length} nodes{ready === workers.length ? ', all well' : `, ${ready} of them well`}
+        {workers.length} nodes{ready === workers.length ? ', all healthy' : `, ${ready} healthy`}
       </p>
       <canvas
         ref={canvas}
         tabIndex={0}
         role="slider"
-        aria-label="Nodes: arrow keys go from one to the next, Enter chooses"
+        aria-label="Nodes: use the arrow keys to move and Enter to select"
         aria-valuemin={1}
         aria-valuemax={workers.length}
         aria-valuenow={at + 1}

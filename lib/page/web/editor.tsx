@@ -38,7 +38,7 @@ export function Editor({ play }: { readonly play: Play }) {
       <Examples write={write} />
       <textarea
         aria-label="YAML or JSON"
-        placeholder="YAML or JSON; several objects with --- between"
+        placeholder="YAML or JSON. Separate objects with ---"
         spellcheck={false}
         autocomplete="off"
         maxLength={textLengthMax}
@@ -67,9 +67,9 @@ export function Editor({ play }: { readonly play: Play }) {
 }
 
 function whyBusy(play: Play): string {
-  if (play.speed.value === 0) return 'Time stands still: let it go on.'
+  if (play.speed.value === 0) return 'Time is paused. Resume it to continue.'
   const isServed = play.chronicle.actorsAt(play.momentUs.value).some(({ actor, state }) => actor === 'apiserver' && state !== 'down')
-  return isServed ? '' : 'No apiserver is up: it waits for one.'
+  return isServed ? '' : 'Waiting for an apiserver to start.'
 }
 
 const Examples = ({ write }: { readonly write: (text: string) => void }) => (

@@ -18,7 +18,7 @@ spec:
       containers:
         - name: web
           image: nginx
-      # Half a minute after its node is lost, a pod is replaced; by default it is five minutes.
+      # Replace a pod 30 seconds after its node is lost. The default is five minutes.
       tolerations:
         - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
@@ -37,7 +37,7 @@ spec:
 `
   },
   {
-    title: 'Pod that fits nowhere',
+    title: 'Unschedulable pod',
     text: `apiVersion: v1
 kind: Pod
 metadata:

@@ -31,9 +31,9 @@ export function FaultForm(props: FaultFormProps) {
   if (kind === undefined || props.play.source.perform === undefined) return null
   return (
     <details class="more-faults">
-      <summary>{props.victim === 'pod' ? 'Break it' : props.victim === 'api' ? 'Faults in the API' : 'More faults'}</summary>
+      <summary>{props.victim === 'pod' ? 'Inject a fault' : props.victim === 'api' ? 'API faults' : 'More faults'}</summary>
       {kinds.length > 1 && (
-        <select aria-label="Which fault" value={kind.name} onChange={event => setName(event.currentTarget.value)}>
+        <select aria-label="Fault type" value={kind.name} onChange={event => setName(event.currentTarget.value)}>
           {kinds.map(one => (
             <option key={one.name}>{one.name}</option>
           ))}

@@ -10,7 +10,7 @@ const gzipMagic = [0x1f, 0x8b]
 
 /** Throws a TraceError, or says how large it may be. */
 export async function openTrace(file: Blob): Promise<Source> {
-  if (file.size > bytesMax) throw new Error(`the file has ${file.size >> 20} MiB; the page opens up to ${bytesMax >> 20}`)
+  if (file.size > bytesMax) throw new Error(`the file is ${file.size >> 20} MiB, and the limit is ${bytesMax >> 20} MiB`)
   const head = new Uint8Array(await file.slice(0, 2).arrayBuffer())
   const isCompressed = gzipMagic.every((byte, at) => head[at] === byte)
   const bytes = isCompressed ? file.stream().pipeThrough(new DecompressionStream('gzip')) : file.stream()
@@ -19,7 +19,7 @@ export async function openTrace(file: Blob): Promise<Source> {
   let length = 0
   for await (const text of bytes.pipeThrough(new TextDecoderStream()) as unknown as AsyncIterable<string>) {
     length += text.length
-    if (length > bytesMax) throw new Error(`the file holds more than ${bytesMax >> 20} MiB`)
+    if (length > bytesMax) throw new Error(`the uncompressed file is larger than ${bytesMax >> 20} MiB`)
     for (const record of reader.take(text)) records.push(record)
   }
   for (const record of reader.end()) records.push(record)

@@ -12,12 +12,12 @@ interface PaceButton {
 }
 
 const paces: readonly PaceButton[] = [
-  { speed: 0, label: 'pause', hint: 'Hold time still (Space)' },
-  { speed: 0.02, label: '1/50', hint: 'Slow motion: a fiftieth of real time' },
-  { speed: 0.05, label: '1/20', hint: 'Slow motion: a twentieth of real time' },
-  { speed: 0.25, label: '1/4', hint: 'Slow motion: a quarter of real time' },
+  { speed: 0, label: 'pause', hint: 'Pause (Space)' },
+  { speed: 0.02, label: '1/50', hint: 'Slow motion: 1/50 of real time' },
+  { speed: 0.05, label: '1/20', hint: 'Slow motion: 1/20 of real time' },
+  { speed: 0.25, label: '1/4', hint: 'Slow motion: 1/4 of real time' },
   { speed: 1, label: 'real', hint: 'Real time' },
-  { speed: 10, label: '10×', hint: 'Ten times as fast' }
+  { speed: 10, label: '10×', hint: 'Ten times real time' }
 ]
 const finestUs = 10_000
 
@@ -28,7 +28,7 @@ export function Header({ play, openFile }: { readonly play: Play; readonly openF
   return (
     <header>
       <h1>kabuki</h1>
-      <output class="moment" aria-label="Moment looked at" aria-live="off" title={clockText(play)}>
+      <output class="moment" aria-label="Displayed time" aria-live="off" title={clockText(play)}>
         {moment(play.momentUs.value, speed > 0 && speed < 0.01 ? finestUs : play.spanUs.value)}
       </output>
       <Pace play={play} />
@@ -41,23 +41,23 @@ export function Header({ play, openFile }: { readonly play: Play; readonly openF
         ) : (
           <>
             {play.source.isSystem !== true && (
-              <button type="button" title="Objects of your own, as YAML (a)" onClick={() => write(play)}>
+              <button type="button" title="Apply your own objects as YAML (a)" onClick={() => write(play)}>
                 Apply…
               </button>
             )}
-            <button type="button" title="Ends every fault" onClick={() => play.perform({ action: 'heal', targets: [], all: true })}>
+            <button type="button" title="End all faults" onClick={() => play.perform({ action: 'heal', targets: [], all: true })}>
               Heal all
             </button>
           </>
         )}
-        <button type="button" class="quiet" title={`Colours: ${theme.value}`} aria-label={`Colours: ${theme.value}`} onClick={nextTheme}>
+        <button type="button" class="quiet" title={`Theme: ${theme.value}`} aria-label={`Theme: ${theme.value}`} onClick={nextTheme}>
           {themeSigns[theme.value]}
         </button>
         <button
           type="button"
           class="quiet"
-          title="Signs and keys (?)"
-          aria-label="Signs and keys"
+          title="Legend and shortcuts (?)"
+          aria-label="Legend and shortcuts"
           aria-expanded={play.isHelpOpen.value}
           onClick={() => (play.isHelpOpen.value = !play.isHelpOpen.value)}
         >
@@ -74,7 +74,7 @@ function clockText(play: Play): string {
   const clock = play.chronicle.clockAt(us)
   if (clock === undefined) return ''
   const clusterMs = clock.clusterMs + ((us - clock.atUs) / 1000) * clock.scale
-  return `By the cluster's clock: ${new Date(clusterMs).toISOString()}`
+  return `Cluster clock: ${new Date(clusterMs).toISOString()}`
 }
 
 const write = (play: Play): void => {
@@ -85,10 +85,10 @@ const write = (play: Play): void => {
 function Pace({ play }: { readonly play: Play }) {
   const speed = play.course.value === undefined ? play.speed.value : Number.NaN // A course has no one speed.
   const isUsual = paces.some(pace => pace.speed === speed)
-  const own = { speed, label: speed < 1 ? `1/${Math.round(1 / speed)}` : `${Math.round(speed)}×`, hint: 'So fast it goes now' }
+  const own = { speed, label: speed < 1 ? `1/${Math.round(1 / speed)}` : `${Math.round(speed)}×`, hint: 'Current speed' }
   const all = isUsual || !Number.isFinite(speed) ? paces : [...paces, own].sort((a, b) => a.speed - b.speed)
   return (
-    <fieldset class="choice" aria-label="Pace">
+    <fieldset class="choice" aria-label="Speed">
       {all.map(({ speed: its, label, hint }) => (
         <button key={label} type="button" title={hint} aria-pressed={its === speed} onClick={() => play.setSpeed(its === speed ? 0 : its)}>
           {label}

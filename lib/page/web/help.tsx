@@ -4,28 +4,28 @@ import { keysFor } from './keyboard.js'
 import type { Play } from './play.js'
 
 const signs: readonly (readonly [className: string, sign: string, meaning: string])[] = [
-  ['part store leads', 'store', 'leads the others'],
-  ['part believes', 'store', 'believes that it leads: it does not know of its successor'],
+  ['part store leads', 'store', 'is the leader'],
+  ['part believes', 'store', 'is a stale leader: it does not know that it was replaced'],
   ['part down', 'store', 'is down'],
-  ['part paused', 'store ‖', 'stands still'],
-  ['pod ready', '', 'a pod that is ready'],
-  ['pod starting', '', 'a pod that starts'],
-  ['pod ending', '', 'a pod that ends'],
-  ['pod failed', '', 'a pod that fails']
+  ['part paused', 'store ‖', 'is paused'],
+  ['pod ready', '', 'ready pod'],
+  ['pod starting', '', 'starting pod'],
+  ['pod terminating', '', 'terminating pod'],
+  ['pod failed', '', 'failing pod']
 ]
 
 const systemSigns: typeof signs = [
   ['part down', 'actor', 'is down'],
-  ['part paused', 'actor ‖', 'stands still']
+  ['part paused', 'actor ‖', 'is paused']
 ]
 
 /** At the side, so that one sees what it explains. */
 export function Help({ play }: { readonly play: Play }) {
   const isSystem = play.source.isSystem === true
   return (
-    <section class="panel help" aria-label="Signs and keys">
+    <section class="panel help" aria-label="Legend and shortcuts">
       <header>
-        <h2>Signs</h2>
+        <h2>Legend</h2>
         <button type="button" class="quiet" aria-label="Close" title="Close (Esc)" onClick={() => (play.isHelpOpen.value = false)}>
           ×
         </button>
@@ -40,7 +40,7 @@ export function Help({ play }: { readonly play: Play }) {
           </div>
         ))}
       </dl>
-      <h2>Keys</h2>
+      <h2>Keyboard shortcuts</h2>
       <dl>
         {keysFor(isSystem).map(({ name, does }) => (
           <div key={name}>

@@ -58,7 +58,7 @@ function AboutMachine({ play, name }: { readonly play: Play; readonly name: stri
   if (machine === undefined)
     return (
       <Panel play={play} title={name}>
-        <p class="soft">It is not there at this moment.</p>
+        <p class="soft">It does not exist at this time.</p>
       </Panel>
     )
   const { state, troubles, pods, isElsewhere } = machine
@@ -76,7 +76,7 @@ function Own({ play, machine }: { readonly play: Play; readonly machine: Machine
   return (
     <>
       <Breaking play={play} subject={machineSubject(machine)} />
-      <h3>Who runs there</h3>
+      <h3>Actors on this machine</h3>
       <Residents play={play} machine={machine} />
     </>
   )
@@ -103,7 +103,7 @@ function AboutActor({ play, address }: { readonly play: Play; readonly address: 
   if (known === undefined)
     return (
       <Panel play={play} title={spoken(address)}>
-        <p class="soft">It is not there at this moment.</p>
+        <p class="soft">It does not exist at this time.</p>
       </Panel>
     )
   const { record, sinceUs, restarts, notes, partners } = known
@@ -114,7 +114,7 @@ function AboutActor({ play, address }: { readonly play: Play; readonly address: 
         {state}
         {play.momentUs.value > sinceUs && ` for ${duration(play.momentUs.value - sinceUs)}`}
         {state === 'down' && `: ${reason}`}
-        {restarts > 0 && `, began anew ${restarts === 1 ? 'once' : `${restarts} times`}`}
+        {restarts > 0 && `, restarted ${restarts === 1 ? 'once' : `${restarts} times`}`}
       </p>
       {machineOf(address) !== 'root' && <Breaking play={play} subject={actorSubject(record)} />}
       <Facts record={record} />
@@ -145,8 +145,8 @@ function Partners({ play, partners }: Pick<Acquaintance, 'partners'> & { readonl
   if (partners.length === 0) return null
   return (
     <>
-      <h3>Talks with</h3>
-      <p class="soft">messages in the last {duration(play.spanUs.value)}, to and from</p>
+      <h3>Peers</h3>
+      <p class="soft">Messages sent and received in the last {duration(play.spanUs.value)}</p>
       <ul class="plain lines">
         {partners.map(({ address, sent, received }) => (
           <li key={address}>
@@ -167,7 +167,7 @@ function Notes({ play, notes }: Pick<Acquaintance, 'notes'> & { readonly play: P
   if (notes.length === 0) return null
   return (
     <>
-      <h3>Its log</h3>
+      <h3>Log</h3>
       <ul class="plain lines">
         {notes.map(({ atUs, event, fields }) => (
           <li key={`${atUs} ${event}`}>

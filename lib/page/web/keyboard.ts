@@ -19,27 +19,27 @@ let speedBefore = 1
 const keys: readonly Key[] = [
   {
     name: 'Space',
-    does: 'hold time still, and let it go on',
+    does: 'pause or resume',
     is: key(' '),
     press: play => {
       if (play.speed.value > 0) speedBefore = play.speed.value
       play.setSpeed(play.speed.value > 0 ? 0 : speedBefore)
     }
   },
-  { name: '←', does: 'back to what happened before; in Raft: one message back', is: key('ArrowLeft'), press: play => play.step(-1) },
-  { name: '→', does: 'on to what happened next; in Raft: one message on', is: key('ArrowRight'), press: play => play.step(1) },
-  { name: 'Home', does: 'to the beginning', is: key('Home'), press: play => play.lookAt(play.chronicle.sinceUs) },
-  { name: 'End', does: 'back to now', is: key('End'), press: play => play.follow() },
+  { name: '←', does: 'previous event; in Raft: previous message', is: key('ArrowLeft'), press: play => play.step(-1) },
+  { name: '→', does: 'next event; in Raft: next message', is: key('ArrowRight'), press: play => play.step(1) },
+  { name: 'Home', does: 'go to the start', is: key('Home'), press: play => play.lookAt(play.chronicle.sinceUs) },
+  { name: 'End', does: 'go to the present', is: key('End'), press: play => play.follow() },
   {
     name: '1 – 9',
-    does: 'one of the views',
+    does: 'switch to a view',
     isOfCluster: true,
     is: ({ key: digit }) => /^[1-9]$/.test(digit),
     press: (play, { key: digit }) => play.show(viewsOf(play.source)[Number(digit) - 1]?.name ?? play.view.value)
   },
   {
     name: 'a',
-    does: 'apply objects of your own',
+    does: 'apply your own objects',
     isOfCluster: true,
     is: key('a'),
     press: play => {
@@ -48,7 +48,7 @@ const keys: readonly Key[] = [
   },
   {
     name: 'Esc',
-    does: 'close what stands at the side',
+    does: 'close the side panel',
     is: key('Escape'),
     press: play => {
       if (play.isHelpOpen.value) play.isHelpOpen.value = false
@@ -58,7 +58,7 @@ const keys: readonly Key[] = [
   },
   {
     name: '?',
-    does: 'show these keys',
+    does: 'show this help',
     is: key('?'),
     press: play => (play.isHelpOpen.value = !play.isHelpOpen.value)
   }

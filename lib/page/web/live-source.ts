@@ -21,7 +21,7 @@ const patienceMs = 1_500 // So long an interruption is nobody's business.
 const charactersAtOnce = 256 << 10 // Read, and then whoever wants to click may do so.
 const recordsAtOnce = 2_000
 
-const interrupted = 'The cluster does not answer. This page goes on when it does.'
+const interrupted = 'The cluster is not responding. The dashboard will reconnect when it does.'
 
 /** What the server says will not change by asking again. */
 class Refused extends Error {}
@@ -177,7 +177,7 @@ async function* piecesOf(query: string, signal: AbortSignal): AsyncGenerator<str
 /** The text of the answer. With a body it is a POST. Rejects with a reason. */
 export async function askCluster(route: string, body?: object): Promise<string> {
   const answer = await fetch(route, body && { method: 'POST', body: JSON.stringify(body) }).catch(() => {
-    throw new Error(body === undefined ? interrupted : 'The cluster does not answer: whether that was done will show.')
+    throw new Error(body === undefined ? interrupted : 'The cluster is not responding. The action may or may not have been applied.')
   })
   const text = (await answer.text()).trim()
   if (!answer.ok) throw new Error(text || refusalOf(answer.status))
@@ -185,7 +185,7 @@ export async function askCluster(route: string, body?: object): Promise<string> 
 }
 
 const refusalOf = (status: number): string =>
-  status === 401 ? 'This address is no longer good: `kabuki dashboard` opens the page of today.' : `The cluster refuses (${status}).`
+  status === 401 ? 'This URL has expired. Run `kabuki dashboard` to open the current one.' : `The cluster rejected the request (${status}).`
 
 /** Also in a hidden tab, whose timers are slow. */
 const pause = (): Promise<void> =>

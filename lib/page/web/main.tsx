@@ -48,7 +48,7 @@ async function openFile(file: Blob): Promise<void> {
   try {
     show(await openTrace(file))
   } catch (error) {
-    tell(`This file was not opened: ${reasonOf(error)}.`, true)
+    tell(`Cannot open this file: ${reasonOf(error)}.`, true)
   }
 }
 

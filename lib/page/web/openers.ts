@@ -8,7 +8,7 @@ import { openPlayground } from './world-source.js'
 /** `?trace=FILE`: a trace beside the page. */
 export async function openTraceBeside(): Promise<Source> {
   const name = new URLSearchParams(location.search).get('trace')
-  if (name === null) throw new Error('drop a trace here: `kabuki trace save` and `kabuki sim --trace` write one')
+  if (name === null) throw new Error('Drop a trace file here. To create one, run `kabuki trace save` or `kabuki sim --trace`.')
   const answer = await fetch(new URL(name, location.href))
   if (!answer.ok) throw new Error(`${name}: ${answer.status} ${answer.statusText}`)
   return openTrace(await answer.blob())

@@ -32,7 +32,7 @@ export function ProblemList({ problems }: { readonly problems: Problems }) {
   const bad = problems.value.filter(({ subject, level }: Problem) => level === 'bad' && subject !== quorum)
   if (bad.length === 0) return null
   return (
-    <ul class="plain problems" aria-label="What is wrong">
+    <ul class="plain problems" aria-label="Problems">
       {bad.slice(0, shownMax).map(({ text, detail }) => (
         <li key={text} title={detail}>
           {brief(text)}

@@ -16,19 +16,19 @@ export function Stage({ play, children }: { readonly play: Play; readonly childr
   ).value
   const isCrowd = workers.length >= crowdMin
   return (
-    <nav id="stage" aria-label="Stage">
-      {control.length + workers.length === 0 && <p class="soft">Nobody is on stage yet.</p>}
+    <nav id="stage" aria-label="Machines">
+      {control.length + workers.length === 0 && <p class="soft">No machines have started yet.</p>}
       <ul class="plain">
         {control.map(machine => (
           <Card key={machine.name} play={play} machine={machine} />
         ))}
       </ul>
-      {waiting.length === 0 && isCrowd && <p class="waiting soft">No pod waits for a node</p>}
+      {waiting.length === 0 && isCrowd && <p class="waiting soft">No pods are waiting for a node</p>}
       {waiting.length > 0 && (
         <p class="waiting">
           <Dots play={play} pods={waiting} max={isCrowd ? crowdDotsMax : dotsMax} />{' '}
           <button type="button" class="link" title="Why?" onClick={() => explain(play, waiting)}>
-            {waiting.length === 1 ? '1 pod waits' : `${waiting.length} pods wait`} for a node
+            {waiting.length === 1 ? '1 pod is waiting' : `${waiting.length} pods are waiting`} for a node
           </button>
         </p>
       )}
@@ -75,7 +75,7 @@ function Card({ play, machine }: { readonly play: Play; readonly machine: Machin
   )
 }
 
-const leadingWords = { leads: ', leads', believes: ', believes that it leads', no: '' }
+const leadingWords = { leads: ', leader', believes: ', stale leader', no: '' }
 
 function Chip({ play, part }: { readonly play: Play; readonly part: Part }) {
   const { address, name, state, leading, facts } = part

@@ -45,7 +45,7 @@ export function Story({ play }: { readonly play: Play }) {
       <p class="heard" aria-live="polite">
         {play.heldUs.value === undefined && told.at(-1)?.text}
       </p>
-      {told.length === 0 && <p class="soft">What happens will be told here.</p>}
+      {told.length === 0 && <p class="soft">Events will appear here.</p>}
       <ol class="plain" ref={list} reversed onKeyDown={step}>
         {lines}
       </ol>

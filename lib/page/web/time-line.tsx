@@ -35,14 +35,14 @@ export function TimeLine({ play }: { readonly play: Play }) {
   }
   return (
     <section class="time-line" aria-label="Time">
-      <button type="button" title="To what happened before (←)" aria-label="Previous event" onClick={() => play.step(-1)}>
+      <button type="button" title="Previous event (←)" aria-label="Previous event" onClick={() => play.step(-1)}>
         ‹
       </button>
       <div class="strip" style={{ '--from': place(us - play.spanUs.value), '--at': place(us) }}>
         <Marks play={play} shown={shown} />
         <input
           type="range"
-          aria-label="Moment looked at"
+          aria-label="Displayed time"
           aria-valuetext={moment(us)}
           min={shown.fromUs}
           max={shown.toUs}
@@ -58,7 +58,7 @@ export function TimeLine({ play }: { readonly play: Play }) {
           }
         />
       </div>
-      <button type="button" title="To what happened next (→)" aria-label="Next event" onClick={() => play.step(1)}>
+      <button type="button" title="Next event (→)" aria-label="Next event" onClick={() => play.step(1)}>
         ›
       </button>
       <Where play={play} />
@@ -78,7 +78,7 @@ function Length({ lengthUs, knownUs, choose }: LengthProps) {
   const shorter = lengths.filter(([length]) => length === Number.POSITIVE_INFINITY || length < knownUs)
   if (shorter.length < 2) return null
   return (
-    <select aria-label="How much time is shown" value={String(lengthUs)} onChange={event => choose(Number(event.currentTarget.value))}>
+    <select aria-label="Timeline range" value={String(lengthUs)} onChange={event => choose(Number(event.currentTarget.value))}>
       {shorter.map(([length, label]) => (
         <option key={label} value={String(length)}>
           {label}
@@ -103,15 +103,15 @@ function Where({ play }: { readonly play: Play }) {
   const { kind, pace } = play.source
   if (heldUs === undefined && kind === 'live' && !play.isOver.value) return <Freshness lagMs={play.lagMs.value} />
   if (heldUs === undefined || heldUs >= (play.frontUs.value ?? Number.POSITIVE_INFINITY))
-    return <p class="where soft">{play.isOver.value ? `the end, after ${duration(play.momentUs.value)}` : 'now'}</p>
+    return <p class="where soft">{play.isOver.value ? `ended after ${duration(play.momentUs.value)}` : 'now'}</p>
   return (
     <p class="where">
       <button type="button" class="back" title="End" onClick={() => play.follow()}>
-        {play.isOver.value ? 'To the end' : 'Back to now'}
+        {play.isOver.value ? 'Go to the end' : 'Back to now'}
       </button>
       <span class="soft">
-        {duration((play.frontUs.value ?? play.chronicle.untilUs) - heldUs)} back
-        {pace !== undefined && <span class="hint">. What you do next happens from here on.</span>}
+        {duration((play.frontUs.value ?? play.chronicle.untilUs) - heldUs)} earlier
+        {pace !== undefined && <span class="hint">. Your next action continues the run from here.</span>}
       </span>
     </p>
   )
@@ -120,7 +120,7 @@ function Where({ play }: { readonly play: Play }) {
 function Freshness({ lagMs }: { readonly lagMs: number | undefined }) {
   if (lagMs === undefined || lagMs === 0) return <p class="where soft">{lagMs === 0 ? 'live' : 'loading'}</p>
   return (
-    <p class="where lagging" title="The cluster may have changed since the state that is shown">
+    <p class="where lagging" title="The cluster may have changed since this state was recorded">
       {duration(lagMs * 1000)} behind
     </p>
   )

@@ -15,10 +15,10 @@ export function Verdict({ play }: { readonly play: Play }) {
       {verdict !== undefined && (
         <div class="verdict">
           <p>
-            <button type="button" class="link" title="To that moment" onClick={() => play.lookAt(verdict.atUs)}>
+            <button type="button" class="link" title="Go to this time" onClick={() => play.lookAt(verdict.atUs)}>
               {moment(verdict.atUs)}
             </button>{' '}
-            <b>Broken: {verdict.guarantee}</b>
+            <b>Violation: {verdict.guarantee}</b>
           </p>
           {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, also by keys */}
           {verdict.excerpt !== '' && <pre tabIndex={0}>{verdict.excerpt}</pre>}

@@ -18,7 +18,7 @@ export function Welcome({ reason, openFile }: OpensFiles & { readonly reason: st
           {['playground', 'system'].includes(document.documentElement.dataset.source ?? '') && (
             <p>
               <a class="chooser" href={location.pathname}>
-                Begin a run of your own
+                Start a new run
               </a>
             </p>
           )}
@@ -31,7 +31,7 @@ export function Welcome({ reason, openFile }: OpensFiles & { readonly reason: st
 /** A button that opens a trace from one's own disk. */
 export function Chooser({ openFile }: OpensFiles) {
   return (
-    <label class="chooser" title="Open a trace: kabuki trace save and kabuki sim --trace write one. You can also drop it on the page.">
+    <label class="chooser" title="Open a file from kabuki trace save or kabuki sim --trace. You can also drop it on the page.">
       Open a trace
       <input
         type="file"

@@ -30,7 +30,7 @@ export async function openPlayground(system?: string): Promise<Source> {
   const link = parseLink(location.hash, spellingNow())
   if (typeof link === 'string') throw new Error(link)
   addEventListener('hashchange', () => location.reload()) // Another link: another run.
-  if ('sim' in link && system !== undefined) throw new Error(`This link is to a workload of kabuki's own, and this page plays ${system}.`)
+  if ('sim' in link && system !== undefined) throw new Error(`This link is for a built-in workload, but this playground runs ${system}.`)
   return 'sim' in link ? simSource(link) : new WorldSource(link, system)
 }
 
@@ -76,12 +76,13 @@ class WorldSource implements Source, Pace {
 
   start(listener: SourceListener): void {
     this.#listener = listener
-    this.#worker.onerror = event => listener.ended(`${this.#name} cannot play here: ${event.message || 'its script did not load'}`)
+    this.#worker.onerror = event =>
+      listener.ended(`${this.#name} cannot run in this browser: ${event.message || 'its script did not load'}`)
     this.#worker.onmessage = ({ data }: { readonly data: FromWorld }) => this.#hear(listener, data)
     if (this.#isThere) return
     listener.paced(0) // There it will stand.
     this.#isAwaited = true
-    listener.told('The run plays up to the moment of this link…')
+    listener.told('Running up to the time in this link…')
   }
 
   readonly perform = (action: Action): Promise<string> => {
@@ -187,7 +188,7 @@ function simSource({ sim, view, spanUs, atUs }: SimLink): Source {
     stop: () => worker.terminate(),
     linkTo: (us, span, shown) => (isOver ? writeLink({ sim, atUs: us, spanUs: span, view: shown }, noSpelling) : undefined),
     start(listener) {
-      worker.onerror = event => listener.ended(`The run cannot play here: ${event.message || 'its script did not load'}`)
+      worker.onerror = event => listener.ended(`The simulation cannot run in this browser: ${event.message || 'its script did not load'}`)
       worker.onmessage = ({ data }: { readonly data: FromWorld }) => {
         if (data.type === 'batch') listener.records(data.records)
         else if (data.type === 'told') listener.told(data.text)

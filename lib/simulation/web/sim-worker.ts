@@ -13,10 +13,10 @@ const batchMax = 5_000
 const tellEveryUs = 5_000_000
 
 async function run({ workload, seed, options }: SimLink['sim']): Promise<void> {
-  if (!isWorkload(workload)) throw new Error(`There is no workload ${workload}: ${Object.keys(workloads).join(', ')}.`)
+  if (!isWorkload(workload)) throw new Error(`Unknown workload ${workload}. Choose one of: ${Object.keys(workloads).join(', ')}.`)
   const { faults, forMs, forMsMin } = workloads[workload]
   const unknown = options.faults?.filter(name => !faults.includes(name)) ?? []
-  if (unknown.length > 0) throw new Error(`No such fault of workload ${workload}: ${unknown.join(', ')}.`)
+  if (unknown.length > 0) throw new Error(`Unknown fault for workload ${workload}: ${unknown.join(', ')}.`)
   if (options.forMs !== undefined && options.forMs < forMsMin) throw new Error(`A run of ${workload} takes at least ${forMsMin} ms.`)
   const teller = new Teller(options.forMs ?? forMs)
   const onlooker = { record: teller.record, message: new ObjectTeller(teller.record).message, wantsDetails: true }
@@ -29,8 +29,8 @@ async function run({ workload, seed, options }: SimLink['sim']): Promise<void> {
 
 function verdictOf(answer: SeedAnswer): string {
   const { violations, unknown, traceHash } = answer
-  if (!isFailing(answer)) return `No promise was broken. Trace ${traceHash}, as in a terminal.`
-  return violations.length === 0 ? `Not decided: ${unknown}` : `${violations.length} promises were broken: ${violations[0]?.guarantee}`
+  if (!isFailing(answer)) return `No guarantee was violated. The trace hash is ${traceHash}, the same as in a terminal.`
+  return violations.length === 0 ? `Inconclusive: ${unknown}` : `Violation 1 of ${violations.length}: ${violations[0]?.guarantee}`
 }
 
 async function castsOf(workload: WorkloadName): Promise<Casts> {
@@ -55,7 +55,7 @@ class Teller {
     if (atUs < this.#toldUs + tellEveryUs) return
     this.#toldUs = atUs
     const [done, all] = [atUs / 1_000_000, this.#ofMs / 1000].map(seconds => seconds.toFixed(0))
-    scope.postMessage({ type: 'told', text: `Playing: ${done} of about ${all} s` })
+    scope.postMessage({ type: 'told', text: `Running: ${done} of about ${all} s` })
   }
 
   flush(nowUs: number): void {

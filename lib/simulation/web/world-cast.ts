@@ -12,7 +12,7 @@ export async function loadCast() {
   const [schemas, { controllersOf }] = await Promise.all([
     loadSchemas().catch(() => lost('its schemas')),
     import('../../kubernetes/controllers/index.js').catch(() => lost('its controllers')),
-    ...played.map(name => load(name).catch(() => lost('a part of it')))
+    ...played.map(name => load(name).catch(() => lost('one of its components')))
   ])
   return { supervisor: find('supervisor'), store: find('store'), controllersOf, resources: new Map([['schemas.json', schemas]]) }
 }

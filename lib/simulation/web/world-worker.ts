@@ -87,7 +87,7 @@ class Recording {
     if (this.#isHeld || this.#speed === 0) return
     this.#isHeld = true
     scope.postMessage({ type: 'paced', speed: 0 })
-    this.#tell('Time stands still until you click or press a key.')
+    this.#tell('The cluster is paused until you click or press a key.')
   }
 
   #tell(text: string): void {

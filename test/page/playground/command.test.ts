@@ -68,8 +68,8 @@ t.test('it is written as a folder, and again over an older one, but never among 
 
 t.test('what cannot be shown is refused at once', async t => {
   const rows = [
-    [['#seed=x'], /damaged: seed/],
-    [['http://127.0.0.1:7500/#seed=7&colour=red'], /later kabuki/],
+    [['#seed=x'], /invalid: seed/],
+    [['http://127.0.0.1:7500/#seed=7&colour=red'], /newer version of kabuki/],
     [['nowhere.trace'], /nowhere\.trace does not exist/],
     [[directory], /is no file/],
     [['#seed=7', '--seed', '8'], /leave --seed out/],

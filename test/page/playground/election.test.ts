@@ -63,11 +63,11 @@ for (const seed of seeds)
     t.match(
       stops.map(({ text }) => text),
       [
-        /leads.*silent\?$/,
-        /leads: .*timer ran out.*voted for it/,
-        /both timers still run/,
-        /^A split vote/,
-        /timers are random/,
+        /is the leader.*silent\?$/,
+        /won: .*timer expired.*voted for it/,
+        /both timers are running/,
+        /^The vote is split/,
+        /timeouts are random/,
         /caught up/
       ]
     )
@@ -119,9 +119,12 @@ t.test('an election can be stepped through both ways, and each step says why', a
   const unseen = steps.filter(({ atUs, message }) => message && !ringAt(chronicle, atUs).messages.some(({ id }) => id === message))
   t.strictSame(unseen, [], 'a message is in sight at its step')
   const story =
-    /heartbeat.*goes down.*runs out with no word from control-0.*would vote.*begins term 2.*votes for.*2 votes of 3.*commit mark/s
+    /heartbeat.*goes down.*expires with no message from control-0.*would vote.*starts term 2.*votes for.*2 of 3 votes.*commits it/s
   t.match(textIn(...span, 'message'), story)
-  t.match(ringAt(chronicle, 1100 * ms).headline, /leads term 2: control-0 fell silent, its own timer ran out, and control-\d voted for it/)
+  t.match(
+    ringAt(chronicle, 1100 * ms).headline,
+    /is the leader of term 2: control-0 went silent, its own timer expired, and control-\d voted for it/
+  )
 })
 
 t.test('a dropped vote costs the term, and the link plays the same run', async t => {
@@ -130,7 +133,7 @@ t.test('a dropped vote costs the term, and the link plays the same run', async t
   const { drop } = ringAt(usual.chronicle, atUs).messages.find(({ id }) => id === vote.id)
   const { playground, chronicle } = play([silence], atUs)
   t.hasStrict(playground.perform(drop).value, { ok: true })
-  t.match(playground.perform(drop).value, { ok: false, text: /not under way/ })
+  t.match(playground.perform(drop).value, { ok: false, text: /not in flight/ })
   playground.run(1500 * ms)
   t.hasStrict(chronicle.message(vote.id), { isLost: true, text: vote.text })
   t.strictSame(termsLed(usual.chronicle), [1, 2])
@@ -139,7 +142,7 @@ t.test('a dropped vote costs the term, and the link plays the same run', async t
     ringAt(chronicle, atUs).messages.find(({ id }) => id === vote.id),
     { state: 'lost' }
   )
-  t.match(textIn(chronicle, atUs, 1500 * ms, 'election'), /You drop “yes, you have my vote”.*last try brought no leader.*leads term 3/s)
+  t.match(textIn(chronicle, atUs, 1500 * ms, 'election'), /You drop “yes, you have my vote”.*No leader was elected.*leader of term 3/s)
   const { deeds } = readLink(linkText({ seed: 7, deeds: playground.deeds }))
   t.equal(play(deeds, 1500 * ms).playground.hash, playground.hash)
 })
@@ -148,15 +151,15 @@ t.test('who times out while the leader is well disturbs nobody; what has no time
   const { playground, chronicle } = play([], 300 * ms)
   const rows = [
     [{ action: 'timeout', targets: [c1, c0] }, /control-0\/store is the leader/],
-    [{ action: 'timeout', targets: ['worker-1/kubelet'] }, /no member of the store: control-0/],
-    [{ action: 'drop', targets: [c1, c2] }, /No message is under way/]
+    [{ action: 'timeout', targets: ['worker-1/kubelet'] }, /not a store member. The members are control-0/],
+    [{ action: 'drop', targets: [c1, c2] }, /No message is in flight/]
   ]
   for (const [action, text] of rows) t.match(playground.perform(action).value, { ok: false, text })
   t.hasStrict(playground.perform({ action: 'timeout', targets: [c1] }).value, { ok: true })
   playground.run(440 * ms)
   t.equal(said(chronicle, /^preVote term 2/).filter(({ sentUs }) => sentUs < 301 * ms).length, 2, 'it asks both others at once')
   t.strictSame(said(chronicle, /VoteResponse|^vote/, 300 * ms), [])
-  t.match(textIn(chronicle, 300 * ms, 310 * ms, 'election'), /control-2 does not answer control-1: it heard from control-0/)
+  t.match(textIn(chronicle, 300 * ms, 310 * ms, 'election'), /control-2 does not respond to control-1: it heard from control-0/)
   t.hasStrict(ringAt(chronicle, 440 * ms).members, [
     { role: 'leader', term: 1 },
     { role: 'follower', term: 1, leader: c0 }
@@ -177,7 +180,7 @@ t.test('a member that missed an entry is refused, and the reason is its log', as
     ringAt(chronicle, no.sentUs).messages.find(({ id }) => id === no.id),
     { from: c2, word: 'no, your log is shorter' }
   )
-  t.match(ringAt(chronicle, 715 * ms).headline, /^control-2 leads term 2: you made it time out/)
+  t.match(ringAt(chronicle, 715 * ms).headline, /^control-2 is the leader of term 2: you forced it to time out/)
 })
 
 t.test('being looked at changes nothing', async t => {

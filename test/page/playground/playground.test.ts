@@ -37,7 +37,7 @@ const leadersOf = records => records.filter(({ what, event }) => what === 'note'
 t.test('a person plays: objects are applied, a leader is killed and another is elected, objects are deleted', async t => {
   const { playground, chronicle, records } = newPlayground()
   playground.run(upUs)
-  t.strictSame(answerOf(playground, playground.perform({ action: 'apply', text: web })), { ok: true, text: 'Deployment web is applied.' })
+  t.strictSame(answerOf(playground, playground.perform({ action: 'apply', text: web })), { ok: true, text: 'Deployment web was applied.' })
   playground.run(playground.nowUs + 3 * second)
   t.equal(readyPods(chronicle).length, 4, 'four pods are ready')
 
@@ -61,7 +61,7 @@ t.test('a person plays: objects are applied, a leader is killed and another is e
   t.strictSame(readyPods(chronicle), [], 'what it owned is gone')
   t.match(playground.perform({ action: 'remove', key: 'deployments/default/web' }).value, {
     ok: false,
-    text: /no deployments\/default\/web/
+    text: /deployments\/default\/web no longer exists/
   })
 })
 
@@ -217,14 +217,14 @@ t.test('a deed waits for words, and the same at the time when they were said giv
   }
   t.notOk(once.playground.reach({ words: 'became leader' }, 5 * second), 'the script comes first')
   once.playground.run(70 * second)
-  t.match(once.refusals, [/nobody says “no such thing” within 60 s/])
+  t.match(once.refusals, [/no message or event matched “no such thing” within 60 s/])
   t.equal(deeds.length, 2)
 })
 
 t.test('what is done has a limit', async t => {
   const { playground } = newPlayground()
   for (let deeds = 0; deeds < 1000; deeds++) playground.perform({ action: 'heal', targets: [], all: true })
-  t.match(playground.perform({ action: 'heal', targets: [], all: true }).value, { ok: false, text: /After 1000 deeds/ })
+  t.match(playground.perform({ action: 'heal', targets: [], all: true }).value, { ok: false, text: /limited to 1000 actions/ })
   t.equal(playground.deeds.length, 1000)
 })
 

@@ -35,6 +35,6 @@ t.test('actors that are named like ours are still the user’s', async t => {
   t.hasStrict(stageAt(chronicle, 3).control, [{ name: 'client', parts: [{ name: 'store', facts: 'role leader, count 2' }] }])
   t.strictSame(
     story.sentences().map(({ text }) => text),
-    ["client's store shows role leader, count 1", "client's store: is tired", "client's store dies: killed"]
+    ["client's store reports role leader, count 1", "client's store: is tired", "client's store dies: killed"]
   )
 })

@@ -40,7 +40,7 @@ function linesOf(...answers: readonly (readonly [run: string, ...pieces: string[
 }
 
 t.test('the lines of a log', async t => {
-  const again = 'The container started again.'
+  const again = 'The container restarted.'
   t.strictSame(linesOf(['a', '1 o', 'ne\r\n2 \n3 \u001b[1;31mlast\u001b[0m']), ['one', '', 'last'], 'pieces, colours, no last newline')
   t.strictSame(linesOf(['a', '1 x\n2 y\n'], ['a', '0 w\n1 x\n2 y\n2 y\n3 z\n']), ['x', 'y', 'y', 'z'], 'after an interruption')
   t.strictSame(linesOf(['a', '5 x\n4 y\n']), ['x', 'y'], 'a clock that is set back')
@@ -63,7 +63,7 @@ t.test('a log is bounded', async t => {
   const many = linesOf(['a', Array.from({ length: 3 * logLinesMax }, (_, n) => `1 ${n}\n`).join('')])
   t.strictSame([many.length, many.at(-1)], [logLinesMax, String(3 * logLinesMax - 1)])
   const long = 'x'.repeat(logLineLengthMax)
-  t.strictSame(linesOf(['a', '1 ', ...Array<string>(9).fill(long), '\n2 next\n']), [`${long}… (cut)`, 'next'])
+  t.strictSame(linesOf(['a', '1 ', ...Array<string>(9).fill(long), '\n2 next\n']), [`${long}… (truncated)`, 'next'])
   t.equal(linesOf(['a', `1 ${long}\n`.repeat(100)]).join('').length, logLengthMax)
 })
 
@@ -72,6 +72,6 @@ t.test('how a shell ended', async t => {
   t.equal(said(0), 'The shell exited with code 0.')
   t.equal(said(137), 'The shell exited with code 137.')
   t.match(said('exec: "sh": executable file not found in $PATH'), /^This container has no shell.*kubectl debug -it -n n p --target=c/)
-  t.match(said('too many commands'), /^There is no shell: .*too many commands$/)
+  t.match(said('too many commands'), /^Cannot open a shell: .*too many commands$/)
   t.strictSame(['{"kind":"Status","message":"not found"}', 'a sentence\n'].map(refusalIn), ['not found', 'a sentence'])
 })

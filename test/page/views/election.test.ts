@@ -29,7 +29,7 @@ t.test('every no has its reason', async t => {
     [
       'it is in a later term',
       [...stores(), ...asked('vote', 2, ['term 5 granted false', 'term 2 granted true'])],
-      ['no: it is in term 5 already', 'yes']
+      ['no: it is already in term 5', 'yes']
     ],
     [
       'it follows a leader',
@@ -39,16 +39,16 @@ t.test('every no has its reason', async t => {
     [
       'its log is longer',
       [...stores({ logIndex: 12 }), ...asked('vote', 2, ['term 2 granted false', 'term 2 granted false'])],
-      ['no: its log goes further: to 12', 'no: its log is newer']
+      ['no: its log is longer and ends at entry 12', 'no: its log is newer']
     ],
     [
-      'it stands itself',
+      'it is a candidate itself',
       [
         ...stores(),
         raft(b, c, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second - 10 }),
         ...asked('vote', 2, ['term 2 granted false'])
       ],
-      ['no: it stands itself', 'silent']
+      ['no: it is a candidate itself', 'silent']
     ]
   ]
   for (const [name, records, ballots] of cases) t.strictSame(ballotsOf(records), ballots, name)
@@ -59,8 +59,8 @@ t.test('and every silence', async t => {
   t.strictSame(ballotsOf([...stores(), down, ...asked('vote', 2, [])]), ['silent: it is down', 'silent'])
   t.strictSame(ballotsOf([...stores({ leader: c }), ...asked('vote', 2, [])]), ['silent: it still follows c2/store', 'silent'])
   t.strictSame(ballotsOf([...stores(), ...asked('vote', 2, [], { isLost: true })]), [
-    'silent: the question is lost',
-    'silent: the question is lost'
+    'silent: the request was lost',
+    'silent: the request was lost'
   ])
 })
 

@@ -42,7 +42,7 @@ t.test("a Deployment's creation leads to its containers' start", async t => {
     /^deployment-controller creates replicasets\/default\/web-/,
     /^replicaset-controller creates 4 pods/,
     /^scheduler binds 4 pods/,
-    /kubelet changes the status of .*pods.*: running and ready/
+    /kubelet patches the status of .*pods.*: running and ready/
   ]
   const places = told.map(step => texts.findIndex(text => step.test(text)))
   t.notOk(places.includes(-1), `all of it is told: ${texts.join('\n')}`)

@@ -9,9 +9,9 @@ t.test('a message has names for more room and for less', async t => {
     [raft('a/store', 'b/store', 'vote term 3 lastIndex 9 lastTerm 2'), ['vote for me in term 3?', 'vote for me?', 'vote?']],
     [raft('a/store', 'b/store', 'append term 3 prevIndex 32 entries 1'), ['entry 33']],
     [raft('a/store', 'b/store', ''), ['log']],
-    [{ kind: 'ask', type: 'request', text: 'PATCH /api/v1/nodes/a/status' }, ['change nodes/status', 'change nodes', 'change']],
+    [{ kind: 'ask', type: 'request', text: 'PATCH /api/v1/nodes/a/status' }, ['patch nodes/status', 'patch nodes', 'patch']],
     [{ kind: 'answer', type: '', text: 'status 409, body 345 bytes' }, ['409']],
-    [{ kind: 'failure', type: '', text: 'code held, definite true, detail by a' }, ['refused: held', 'refused']],
+    [{ kind: 'failure', type: '', text: 'code held, definite true, detail by a' }, ['rejected: held', 'rejected']],
     [{ kind: 'tell', type: 'write', text: 'value 1, token 2' }, ['write: value 1, token 2', 'write: value 1…', 'write']],
     [{ kind: 'ask', type: 'prepare', text: 'x'.repeat(99) }, ['prepare']],
     [{ kind: 'tell', type: 'y'.repeat(99), text: '' }, [`${'y'.repeat(33)}…`]]

@@ -24,7 +24,7 @@ t.test('latency by kind of request; an answer to nobody known counts as a messag
     ['Messages', 'API writes', 'API reads']
   )
   t.equal(charts[0]?.summary, '8 messages, 1 lost')
-  t.equal(charts[2]?.summary, '2 answers: half within 1 ms, 99 of 100 within 3 ms')
+  t.equal(charts[2]?.summary, '2 responses: median 1 ms, p99 3 ms')
   t.strictSame(
     charts[2]?.lines[1]?.values.filter(value => value !== undefined),
     [1_000, 3_000]
@@ -35,7 +35,7 @@ t.test('latency by kind of request; an answer to nobody known counts as a messag
 t.test('messages that were not kept are counted where they were', t => {
   const gap = { what: 'gap', sinceUs: second, atUs: 3 * second, messages: 400 } as const
   const [chart] = loadOf(chronicleOf([message(5, 'a/x', 'b/y'), gap]), 0, 4 * second).charts
-  t.equal(chart?.summary, '401 messages, 400 not kept')
+  t.equal(chart?.summary, '401 messages, 400 not recorded')
   const values = [15, 60, 100].map(piece => Math.round(chart?.lines[0]?.values[piece] ?? -1))
   t.strictSame(values, [0, 200, 0])
   t.end()
@@ -57,7 +57,7 @@ t.test('threads: busy by what they did since, and from zero after a restart', t 
   t.strictSame([values[10], values[60], values[110]], [0.5, undefined, 1])
   t.hasStrict(
     charts.slice(2).map(({ summary }) => summary),
-    ['at most 7', 'at most 1 MiB']
+    ['peak 7', 'peak 1 MiB']
   )
   t.end()
 })

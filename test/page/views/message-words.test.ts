@@ -26,18 +26,21 @@ t.test('what is asked of the apiserver', async t => {
 t.test('what it says', async t => {
   const [a, b] = ['a/x', 'b/y']
   const cases = [
-    [message(a, b, { text: 'PATCH /api/v1/namespaces/default/pods/web-1/status' }), 'asks to change pods/default/web-1, its status'],
+    [message(a, b, { text: 'PATCH /api/v1/namespaces/default/pods/web-1/status' }), 'asks to patch pods/default/web-1/status'],
     [message('a/apiserver:http', 'a/apiserver', { kind: 'tell', type: 'httpRequest', text: 'GET /api/v1/pods' }), 'asks to list pods'],
     [message(a, b, { type: 'txn', text: 'put /registry/pods/default/web-1' }), 'asks to write pods/default/web-1'],
-    [message(a, b, { kind: 'failure', type: '', text: 'code timeout, definite false, detail too late' }), 'refuses: timeout, too late'],
-    [message(a, b, { kind: 'answer', type: '', text: '' }), 'answers'],
-    [raft(a, b, 'voteResponse term 2 granted false'), 'does not vote for it in term 2'],
+    [
+      message(a, b, { kind: 'failure', type: '', text: 'code timeout, definite false, detail too late' }),
+      'rejects the request: timeout, too late'
+    ],
+    [message(a, b, { kind: 'answer', type: '', text: '' }), 'responds'],
+    [raft(a, b, 'voteResponse term 2 granted false'), 'denies its vote in term 2'],
     [
       raft(a, b, 'append term 1 prevIndex 4 prevTerm 1 entries 1 commit 4; heartbeat term 1 commit 4 round 2'),
-      /^sends entry 5 .*; leads term 1/
+      /^sends entry 5 .*; sends a heartbeat in term 1/
     ],
-    [raft(a, b, ''), 'talks about the log'],
-    [message(a, b, { kind: 'tell', type: '<b>', text: '<img src=x>' }), 'says <b>: <img src=x>']
+    [raft(a, b, ''), 'sends a Raft message'],
+    [message(a, b, { kind: 'tell', type: '<b>', text: '<img src=x>' }), 'sends <b>: <img src=x>']
   ]
   for (const [one, said] of cases) t.match(saying(one), said)
 })

@@ -105,8 +105,8 @@ t.test('by Services: what is in their EndpointSlices, and what is selected and i
   }
   const rows = rowsOf(objectsOf(service, slice, a, b), { ...wanted, grouping: 'services' })
   t.strictSame(seen(rows), ['Service web', ' EndpointSlice web-x', '  Pod a', ' Pod b'])
-  t.match(rows[2]?.text, /gets requests at 10\.0\.0\.1/)
-  t.match(rows[3]?.text, /in no EndpointSlice/)
+  t.match(rows[2]?.text, /receives traffic at 10\.0\.0\.1/)
+  t.match(rows[3]?.text, /not in any EndpointSlice/)
   t.end()
 })
 

@@ -25,14 +25,14 @@ const election = [
 
 t.test('roles, votes and reasons come from the messages; timers and older terms stay unknown', async t => {
   const chronicle = chronicleOf(election)
-  t.match(ringAt(chronicle, 600_000), { headline: 'Nobody leads: c2 is down, and the others still wait for its heartbeat.' })
+  t.match(ringAt(chronicle, 600_000), { headline: 'There is no leader: c2 is down, and the others are still waiting for its heartbeat.' })
   t.hasStrict(ringAt(chronicle, second + 150), {
     members: [{ role: 'preCandidate', term: 1, votes: [a] }],
     messages: [{ word: 'would you vote in term 2?', progress: 0.5, state: 'flying' }, { to: c }]
   })
   t.match(stepBeside(chronicle, second, 1, 'election'), { text: /^c0 asks whether/ }, 'one timeout is one step')
   const ring = ringAt(chronicle, second + 2000)
-  t.equal(ring.headline, 'c0 leads term 2: c2 fell silent, its own timer ran out, and c1 voted for it.')
+  t.equal(ring.headline, 'c0 is the leader of term 2: c2 went silent, its own timer expired, and c1 voted for it.')
   t.match(ring.unknown, /Only the playground/)
   t.strictSame(
     ring.members.map(({ vote, timer, timeOut }) => [vote, timer, timeOut]),
@@ -62,7 +62,9 @@ t.test('an election is found behind any run of heartbeats; what was not kept is 
   const beats = Array.from({ length: 300 }, (_, at) => raft(a, b, '', { sentUs: 2 * second + at * 200_000 }))
   const chronicle = chronicleOf(election, beats)
   t.match(stepBeside(chronicle, chronicle.untilUs, -1, 'message'), { text: /not recorded/, isRoutine: true })
-  t.match(stepBeside(chronicle, chronicle.untilUs, -1, 'election'), { text: 'c0 leads term 2: with c1 it has 2 votes of 3, a majority.' })
+  t.match(stepBeside(chronicle, chronicle.untilUs, -1, 'election'), {
+    text: 'c0 becomes the leader of term 2: with c1 it has 2 of 3 votes, a majority.'
+  })
   t.equal(stepBeside(chronicle, 2 * second, 1, 'election'), undefined)
   t.strictSame(ringAt(chronicleOf(), 0).members, [])
 })

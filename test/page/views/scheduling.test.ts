@@ -48,7 +48,7 @@ t.test('who won, by how much, and when chance decided', t => {
     t.equal(account?.boundUs, 5)
     t.match(
       account?.sentences[0],
-      new RegExp(`^${account?.node} (won with \\d+ points, \\d+ more than|and . had \\d+ points each: chance decided)`)
+      new RegExp(`^${account?.node} (won with \\d+ points, \\d+ more than|and . had \\d+ points each, so the choice was random)`)
     )
   }
   t.strictSame(lastScheduled(chronicle, 9).length, 3)
@@ -60,12 +60,12 @@ t.test('other reasons, in words', t => {
   const big = pod('big', { requests: { cpu: '3' } })
   const huge = pod('huge', { requests: { cpu: '64' } })
   const table: readonly (readonly [string, readonly Pod[], string, RegExp])[] = [
-    ['only one', [big, bound(big, 'a')], 'big', /^Only a could take it/],
-    ['too large', [huge], 'huge', /^No node takes it now/],
-    ['not yet', [big], 'big', /^1 node would take it now/],
-    ['with a node', [bound(big, 'a')], 'big', /^It was made for a: no scheduler/],
-    ['against what is known', [huge, bound(huge, 'a')], 'huge', /would be out \(Insufficient cpu\)/],
-    ['another scheduler', [{ ...big, spec: { ...big.spec, schedulerName: 'mine' } }], 'big', /^It waits for mine/]
+    ['only one', [big, bound(big, 'a')], 'big', /^The pod fit only on a/],
+    ['too large', [huge], 'huge', /^The pod does not fit on any node/],
+    ['not yet', [big], 'big', /^The pod fits on 1 node/],
+    ['with a node', [bound(big, 'a')], 'big', /^The pod was created on a, so no scheduler/],
+    ['against what is known', [huge, bound(huge, 'a')], 'huge', /rule it out \(Insufficient cpu\)/],
+    ['another scheduler', [{ ...big, spec: { ...big.spec, schedulerName: 'mine' } }], 'big', /^The pod is waiting for mine/]
   ]
   for (const [name, versions, pods, sentence] of table) {
     const records = [...nodes, ...versions].map((one, at) => stored(at + 1, at + 1, traced(one)))

@@ -98,11 +98,11 @@ t.test('machines, who is on them, and what is wrong', async t => {
   t.strictSame(
     workers.map(({ name, state, troubles }) => [name, state, troubles]),
     [
-      ['worker-1', 'running', ['slow to control-2: 200 ms', 'takes no new pods']],
+      ['worker-1', 'running', ['slow to control-2: 200 ms', 'cordoned']],
       ['worker-2', 'down', ['NotReady']]
     ]
   )
-  t.equal(podsInWords(workers[0].pods), '1 ready, 1 starting, 1 ending, 1 failed', 'who has finished is not there')
+  t.equal(podsInWords(workers[0].pods), '1 ready, 1 starting, 1 terminating, 1 failed', 'who has finished is not there')
   t.equal(waiting.length, 1)
   t.ok(workers.every(isRemarkable))
   t.strictSame(stageAt(chronicle, 0).control, [], 'before they came, nobody is there')

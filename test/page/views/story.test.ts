@@ -50,7 +50,7 @@ const stores = [
   store(3, 'c', 'follower', 1, 'a/store'),
   wrote(10)
 ]
-const begun = ['3 stores start', "a's store leads, term 1", 'The store takes its first write']
+const begun = ['3 stores start', "a's store becomes leader in term 1", 'The store accepts its first write']
 
 function told(records, truncatedUs) {
   const chronicle = new Chronicle()
@@ -70,11 +70,11 @@ const cases = {
   'nothing happens': [[], []],
   'a leader whom no majority answers': [
     [...stores, store(second, 'a', 'follower', 1, ''), store(second + 200_000, 'b', 'leader', 2, 'b/store')],
-    [...begun, "a's store leads no longer", "b's store leads, term 2 · 200 ms after its predecessor gave up"]
+    [...begun, "a's store steps down as leader", "b's store becomes leader in term 2 · 200 ms after its predecessor stepped down"]
   ],
   'a leader that is only slow': [
     [...stores, store(second, 'b', 'follower', 1, ''), store(second + 200_000, 'b', 'leader', 2, 'b/store')],
-    [...begun, "b's store misses its leader", "b's store leads, term 2 · 200 ms after its predecessor was missed"]
+    [...begun, "b's store loses its leader", "b's store becomes leader in term 2 · 200 ms after its predecessor went silent"]
   ],
   'stores begin': [stores, begun],
   'a user’s controller dies, comes back and is removed': [
@@ -84,7 +84,7 @@ const cases = {
       actor(2 * second, 'controller-x/reconciler'),
       actor(3 * second, 'controller-x/reconciler', { state: 'down', reason: 'it was removed from the cluster' })
     ],
-    ["controller-x's reconciler dies: killed", "controller-x's reconciler is back · 1 s after it died"]
+    ["controller-x's reconciler dies: killed", "controller-x's reconciler is running again · 1 s after it died"]
   ],
   'the leader loses its power': [
     [
@@ -100,12 +100,12 @@ const cases = {
     ],
     [
       ...begun,
-      'You cut the power of a, whose store leads',
-      '2 stores miss their leader · 1 ms after it died',
-      "c's store leads, term 2 · 6 ms after its predecessor died",
-      'The store takes writes again · 9 ms after its leader died',
-      "a's store is back · 999 ms after it died",
-      'Everything is as asked for again · after 999 ms'
+      'You cut the power of a, whose store is the leader',
+      '2 stores lose their leader · 1 ms after it died',
+      "c's store becomes leader in term 2 · 6 ms after its predecessor died",
+      'The store accepts writes again · 9 ms after its leader died',
+      "a's store is running again · 999 ms after it died",
+      'Everything is healthy again · after 999 ms'
     ]
   ],
   'somebody pauses, and nobody notices': [
@@ -125,10 +125,10 @@ const cases = {
   'a deployment': [
     [deployment(1000, 3, 0), deployment(2000, 3, 1), deployment(41_000, 3, 3), deployment(50_000, 2, 3, 2), deployment(52_000, 2, 2, 2)],
     [
-      'Deployment web asks for 3 pods',
-      'web has all its 3 pods · 40 ms after it was asked for',
+      'Deployment web requests 3 pods',
+      'web has all 3 pods ready · 40 ms after it was created',
       'web is scaled from 3 to 2 pods',
-      'web has all its 2 pods · 2 ms after it was scaled'
+      'web has all 2 pods ready · 2 ms after it was scaled'
     ]
   ],
   'two pods of their own': [
@@ -140,7 +140,7 @@ const cases = {
         })
       )
     ),
-    ['a and b are asked for', 'Pod b is ready · 1 ms after it was asked for', 'a and b are not ready']
+    ['a and b are requested', 'Pod b is ready · 1 ms after it was created', 'a and b are not ready']
   ],
   'a worker is lost': [
     [
@@ -158,12 +158,12 @@ const cases = {
     [
       "w's kubelet starts",
       'w joins',
-      'Deployment web asks for 2 pods',
-      'web has all its 2 pods · 1 µs after it was asked for',
+      'Deployment web requests 2 pods',
+      'web has all 2 pods ready · 1 µs after it was created',
       'You cut the power of w',
       'w is NotReady · 40 s after it died',
-      'web has 0 of its 2 pods',
-      'web has all its 2 pods again · 49 s after it lacked one'
+      'web has 0 of 2 pods ready',
+      'web has all 2 pods ready again · 49 s after it lost a pod'
     ]
   ],
   'the network falls apart, one way after the other': [
@@ -189,8 +189,8 @@ const cases = {
     [
       ...begun,
       "w's kubelet starts",
-      'You cut the link between a, whose store leads, and b',
-      "b's store leads, term 2 · 300 ms after its predecessor was cut off"
+      'You cut the link between a, whose store is the leader, and b',
+      "b's store becomes leader in term 2 · 300 ms after its predecessor was cut off"
     ]
   ],
   'a cluster that runs tells of a deed when it is done': [
@@ -201,7 +201,7 @@ const cases = {
       network(second, ['a>b', 'b>a']),
       deed(second + 9000, 'cut', 'You cut the link between a and b', ['a', 'b'])
     ],
-    [...begun, "You kill a's store, which leads", 'You cut the link between a and b']
+    [...begun, "You kill a's store, which is the leader", 'You cut the link between a and b']
   ],
   'two deeds soon after each other': [
     [
@@ -211,7 +211,7 @@ const cases = {
       store(20_000, 'b', 'follower', 1, 'a/store'),
       deed(100_000, 'pauseActor', 'b/store is paused', ['b/store'])
     ],
-    [...begun, "b's store is killed", "b's store is back · 19 ms after it died", "b's store is paused"]
+    [...begun, "b's store is killed", "b's store is running again · 19 ms after it died", "b's store is paused"]
   ],
   'who fell together comes back in one sentence, others in their own': [
     [
@@ -227,22 +227,22 @@ const cases = {
       "a's apiserver starts",
       "a's kubelet starts",
       'a crashes',
-      'a has apiserver and kubelet again · 1 s after it died',
+      'a is running apiserver and kubelet again · 1 s after it died',
       "a's kubelet is killed",
-      "a's kubelet is back · 100 ms after it died"
+      "a's kubelet is running again · 100 ms after it died"
     ]
   ],
   'what was said while nobody looked is not known': [
     [...stores.slice(0, 3), deployment(1000, 0, 0), wrote(14 * second)],
-    [...begun.slice(0, 2), 'Deployment web asks for 0 pods']
+    [...begun.slice(0, 2), 'Deployment web requests 0 pods']
   ],
   'many alike things at once': [
     ['a', 'b', 'c'].map(name => deed(5, 'fullDisk', `the disk of ${name} is full`, [name])),
-    ['The disk of c is full, and 2 more alike']
+    ['The disk of c is full, and 2 more like it']
   ],
   'a promise is broken': [
     [{ what: 'verdict', atUs: 5, guarantee: 'a read sees what was written', excerpt: '' }],
-    ['A promise is broken: a read sees what was written']
+    ['Violation: a read sees what was written']
   ],
   'texts of others stay as they are': [[deed(5, 'kill', 'You kill <b>x</b>', ['<b>x</b>'])], ['You kill <b>x</b>']]
 }
@@ -252,7 +252,7 @@ for (const [name, [records, expected]] of Object.entries(cases)) t.test(name, as
 t.test('what is taken back is not told, and what comes instead is', async t => {
   const [records] = cases['the leader loses its power']
   t.strictSame(told(records, 500), begun)
-  t.equal(told(records, 7000).at(-1), "c's store leads, term 2 · 6 ms after its predecessor died")
+  t.equal(told(records, 7000).at(-1), "c's store becomes leader in term 2 · 6 ms after its predecessor died")
 })
 
 t.test('a cluster that plays: an election, a deployment, a node that is lost', async t => {
@@ -272,20 +272,20 @@ t.test('a cluster that plays: an election, a deployment, a node that is lost', a
   const texts = story.sentences().map(({ text, after }) => `${text} ${after}`)
   const expected = [
     /^3 stores start/,
-    /store leads, term 1/,
+    /store becomes leader in term 1/,
     /^You apply objects/,
-    /^Deployment web asks for 4 pods/,
-    /^web has all its 4 pods [\d.]+ ms after it was asked for/,
+    /^Deployment web requests 4 pods/,
+    /^web has all 4 pods ready [\d.]+ ms after it was created/,
     /^You cut the power of control-0/,
-    /leads, term [2-9] .* ms after its predecessor died/, // Votes may split first, as chance has it.
+    /becomes leader in term [2-9] .* ms after its predecessor died/, // Votes may split first, as chance has it.
     /^control-0 .*again .* after it died/,
-    /^The store takes writes again/,
+    /^The store accepts writes again/,
     /^You kill worker-1/,
     /^worker-1 is NotReady .* after it died/,
-    /^web has \d of its 4 pods/,
+    /^web has \d of 4 pods ready/,
     /^You let worker-1 go on/,
     /^worker-1 is Ready again/,
-    /^Everything is as asked for again/
+    /^Everything is healthy again/
   ]
   let from = 0
   for (const sentence of expected) {

@@ -33,11 +33,11 @@ t.test('an answer waits for all that it came of, and for nothing else', t => {
     tookUs: 2_000,
     waits: [
       { text: 'c1/store', us: 1_000 },
-      { text: 'until c0/store took it up', us: 350 },
+      { text: 'waiting for c0/store', us: 350 },
       { text: 'on the way back', us: 250 },
-      { text: 'until apiserver took it up', us: 200 },
+      { text: 'waiting for apiserver', us: 200 },
       { text: 'apiserver', us: 100 },
-      { text: 'until c1/store took it up', us: 80 }
+      { text: 'waiting for c1/store', us: 80 }
     ]
   })
   t.equal(waitsOf(chronicle, append), undefined, 'who tells waits for no answer')

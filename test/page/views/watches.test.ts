@@ -155,7 +155,7 @@ t.test('who asked for fewer changes is not behind for the others', t => {
     stored(20, 6, done),
     removed(30, 7, done)
   ]
-  t.strictSame(shown(records, 20), ['c0/collector pods ties only 0', 'c0/scheduler pods status.phase!=Succeeded 0'])
-  t.equal(shown(records, 30)[0], 'c0/collector pods ties only 1', 'a deletion it has to hear of')
+  t.strictSame(shown(records, 20), ['c0/collector pods owners and deletions only 0', 'c0/scheduler pods status.phase!=Succeeded 0'])
+  t.equal(shown(records, 30)[0], 'c0/collector pods owners and deletions only 1', 'a deletion it has to hear of')
   t.end()
 })

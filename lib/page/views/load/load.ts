@@ -87,7 +87,7 @@ function throughput(messages: readonly MessageRecord[], gaps: readonly GapRecord
   const lines = [{ name: 'messages', values: all.map(count => time.perSecond(count)) }]
   if (lostCount > 0) lines.push({ name: 'lost', values: lost.map(count => time.perSecond(count)) })
   const some = (count: number, what: string): string => (count > 0 ? `, ${thousands(count)} ${what}` : '')
-  const summary = `${thousands(messages.length + unkeptCount)} messages${some(lostCount, 'lost')}${some(unkeptCount, 'not kept')}`
+  const summary = `${thousands(messages.length + unkeptCount)} messages${some(lostCount, 'lost')}${some(unkeptCount, 'not recorded')}`
   return { title: 'Messages', unit: 'rate', lines, summary }
 }
 
@@ -118,7 +118,7 @@ function requestKind({ to, type, text }: MessageRecord): string | undefined {
 }
 
 /** What messages say is not kept while nobody looks. */
-const unreadTitle = 'API requests, reads or writes'
+const unreadTitle = 'API requests (reads and writes)'
 const kindsInOrder = ['API writes', 'API reads', unreadTitle, 'Store transactions', 'Store reads', 'Disk']
 
 function latencies(chronicle: Chronicle, messages: readonly MessageRecord[], time: Time): Chart[] {
@@ -147,10 +147,10 @@ function latency(title: string, taken: readonly number[][]): Chart {
   for (const times of taken) times.sort((a, b) => a - b)
   const all = taken.flat().sort((a, b) => a - b)
   const lines = [
-    { name: '99 of 100 within', values: taken.map(times => quantile(times, 0.99)) },
-    { name: 'half within', values: taken.map(times => quantile(times, 0.5)) }
+    { name: 'p99', values: taken.map(times => quantile(times, 0.99)) },
+    { name: 'median', values: taken.map(times => quantile(times, 0.5)) }
   ]
-  const summary = `${thousands(all.length)} answers: half within ${duration(quantile(all, 0.5) ?? 0)}, 99 of 100 within ${duration(quantile(all, 0.99) ?? 0)}`
+  const summary = `${thousands(all.length)} responses: median ${duration(quantile(all, 0.5) ?? 0)}, p99 ${duration(quantile(all, 0.99) ?? 0)}`
   return { title, unit: 'time', lines, summary }
 }
 
@@ -168,8 +168,8 @@ function threads(chronicle: Chronicle, time: Time): Chart[] {
   const busiest = busy.sort((a, b) => weight(b) - weight(a)).slice(0, threadsMax)
   const told = known.map(thread => thread.told)
   return [
-    { title: 'Busy threads', unit: 'share', lines: busiest, summary: `${known.length} threads, most of all ${busiest[0]?.name}` },
-    total('Messages that wait', 'count', told, time, ({ waiting }) => waiting),
+    { title: 'Busy threads', unit: 'share', lines: busiest, summary: `${known.length} threads, busiest: ${busiest[0]?.name}` },
+    total('Queued messages', 'count', told, time, ({ waiting }) => waiting),
     total('Memory', 'bytes', told, time, ({ heapBytes }) => heapBytes)
   ]
 }
@@ -209,7 +209,7 @@ function total(
     })
   }
   const most = sums.reduce<number>((max, value) => Math.max(max, value ?? 0), 0)
-  return { title, unit, lines: [{ name: 'all threads', values: sums }], summary: `at most ${amount(most, unit)}` }
+  return { title, unit, lines: [{ name: 'all threads', values: sums }], summary: `peak ${amount(most, unit)}` }
 }
 
 // Marks and words -----------------------------------------------------------------------------------------
@@ -233,7 +233,7 @@ export function amount(value: number, unit: Unit): string {
     case 'time':
       return duration(value)
     case 'rate':
-      return `${thousands(Math.round(value))} a second`
+      return `${thousands(Math.round(value))} per second`
     case 'share':
       return `${Math.round(value * 100)} %`
     case 'bytes':

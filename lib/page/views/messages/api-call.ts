@@ -15,7 +15,7 @@ export interface ApiCall {
   readonly isWrite: boolean
 }
 
-const verbs: Readonly<Record<string, string>> = { GET: 'read', POST: 'create', PUT: 'update', PATCH: 'change', DELETE: 'delete' }
+const verbs: Readonly<Record<string, string>> = { GET: 'read', POST: 'create', PUT: 'update', PATCH: 'patch', DELETE: 'delete' }
 const call = /^(GET|POST|PUT|PATCH|DELETE) (\/[^?\s]*)(\?\S*)?(?: by .*)?$/ // Over HTTP it says who asks.
 const resource = /^\/(?:api\/[^/]+|apis\/[^/]+\/[^/]+)\/(?:namespaces\/([^/]+)\/)?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/
 

@@ -30,8 +30,8 @@ function allNames(message: MessageRecord): readonly string[] {
   }
   if (isRaft(message)) return readRaftText(text).map(raftNames)[0] ?? ['log']
   if (kind === 'answer' || isResponse(message))
-    return /^status (\d+), body/.exec(text)?.slice(1) ?? [text, text.split(',')[0] ?? '', 'answer']
-  if (kind === 'failure') return [`refused: ${/^code ([^,]*)/.exec(text)?.[1] ?? text}`, 'refused']
+    return /^status (\d+), body/.exec(text)?.slice(1) ?? [text, text.split(',')[0] ?? '', 'response']
+  if (kind === 'failure') return [`rejected: ${/^code ([^,]*)/.exec(text)?.[1] ?? text}`, 'rejected']
   if (kind === 'items') return [/[A-Z]{5,} \w+/.exec(text)?.[0] ?? '', 'changes']
   if (kind !== 'ask' && kind !== 'tell') return [kindNames[kind] ?? kind]
   if (keyWritten(message) !== '') return [`write ${keyWritten(message).split('/')[0]}`, 'write']

@@ -29,35 +29,35 @@ export function topicOf(message: MessageRecord): Topic {
 export function saying(message: MessageRecord): string {
   const { kind, type, text } = message
   const call = apiCallOf(message)
-  if (call !== undefined) return `asks to ${call.verb} ${keyOfCall(call)}${call.part === '' ? '' : `, its ${call.part}`}`
+  if (call !== undefined) return `asks to ${call.verb} ${keyOfCall(call)}${call.part === '' ? '' : `/${call.part}`}`
   if (isRaft(message)) return raftSaying(text)
-  if (isResponse(message)) return `answers${behind(text)}`
+  if (isResponse(message)) return `responds${behind(text)}`
   switch (kind) {
     case 'ask':
-      return `asks ${askedFor(type, text)}`
+      return requestSaying(type, text)
     case 'open':
       return `opens ${type === 'watch' ? 'a watch' : type}${behind(text)}`
     case 'opened':
       return 'accepts the stream'
     case 'answer':
-      return `answers${behind(text)}`
+      return `responds${behind(text)}`
     case 'failure':
-      return `refuses${behind(text.replace(/^code ([^,]*), definite (true|false), detail /, '$1, '))}`
+      return `rejects the request${behind(text.replace(/^code ([^,]*), definite (true|false), detail /, '$1, '))}`
     case 'items':
-      return `tells what changed${behind(text)}`
+      return `sends changes${behind(text)}`
     case 'end':
       return 'ends the stream'
     case 'credit':
-      return 'has read, and wants more'
+      return 'is ready for more items'
     case 'cancel':
-      return 'no longer waits'
+      return 'cancels the request'
     case 'down':
     case 'lost':
       return `is gone${behind(text)}`
     case 'stop':
-      return `has it stopped${behind(text)}`
+      return `tells it to stop${behind(text)}`
     default:
-      return `says ${type === '' ? kind : type}${behind(text)}`
+      return `sends ${type === '' ? kind : type}${behind(text)}`
   }
 }
 
@@ -68,42 +68,42 @@ const operation = /^(put|delete)[a-zA-Z]* \/registry\/(\S+)$/
 /** The object that a transaction of the store writes, if it is one. */
 export const keyWritten = ({ text }: MessageRecord): string => operation.exec(text)?.[2] ?? ''
 
-function askedFor(type: string, text: string): string {
+function requestSaying(type: string, text: string): string {
   const write = operation.exec(text)
-  if (write !== null) return `to ${write[1] === 'put' ? 'write' : 'delete'} ${write[2]}`
+  if (write !== null) return `asks to ${write[1] === 'put' ? 'write' : 'delete'} ${write[2]}`
   const key = storedKey.exec(text)?.[1]
-  if (type === 'range' && key !== undefined) return `to read ${key}`
-  return `${type}${behind(text)}`
+  if (type === 'range' && key !== undefined) return `asks to read ${key}`
+  return `requests ${type}${behind(text)}`
 }
 
 function raftSaying(text: string): string {
   const said = readRaftText(text).map(raftWords)
-  return said.length === 0 ? 'talks about the log' : said.join('; ')
+  return said.length === 0 ? 'sends a Raft message' : said.join('; ')
 }
 
 function raftWords(message: RaftWords): string {
   const { type, term, fields } = message
   switch (type) {
     case 'preVote':
-      return `would stand for term ${term}: who would vote for it? Its log goes to ${fields.lastIndex}`
+      return `asks for a pre-vote for term ${term}: its log ends at entry ${fields.lastIndex}`
     case 'vote':
-      return `asks for a vote in term ${term}: its log goes to ${fields.lastIndex}`
+      return `asks for a vote in term ${term}: its log ends at entry ${fields.lastIndex}`
     case 'preVoteResponse':
-      return fields.granted === true ? `would vote for it in term ${term}` : `would not vote for it: this is term ${term}`
+      return fields.granted === true ? `grants a pre-vote for term ${term}` : `rejects the pre-vote: the term is ${term}`
     case 'voteResponse':
-      return fields.granted === true ? `votes for it in term ${term}` : `does not vote for it in term ${term}`
+      return fields.granted === true ? `grants its vote in term ${term}` : `denies its vote in term ${term}`
     case 'append':
       return fields.entries === 0
-        ? `says that the log is decided up to ${fields.commit}`
+        ? `reports that the log is committed up to ${fields.commit}`
         : `sends ${fields.entries === 1 ? 'entry' : `${fields.entries} entries from`} ${Number(fields.prevIndex) + 1} of the log`
     case 'appendResponse':
-      return fields.rejected === true ? `misses what is before ${Number(fields.index) + 1}` : `has the log up to ${fields.index}`
+      return fields.rejected === true ? `is missing entries before ${Number(fields.index) + 1}` : `has the log up to ${fields.index}`
     case 'heartbeat':
-      return `leads term ${term}: the log is decided up to ${fields.commit}`
+      return `sends a heartbeat in term ${term}: the log is committed up to ${fields.commit}`
     case 'heartbeatResponse':
-      return `follows in term ${term}`
+      return `acknowledges the heartbeat in term ${term}`
     case 'timeoutNow':
-      return `hands over: it is to stand at once`
+      return 'transfers leadership: the receiver must start an election now'
     case 'snapshot':
       return 'sends a snapshot instead of the log'
     default:

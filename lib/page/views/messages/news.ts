@@ -15,7 +15,7 @@ const isTrue = (object: TracedObject | undefined, type: string): boolean =>
 
 const ofPod: News = (before, after) => {
   const { phase } = after.status ?? {}
-  if (after.metadata.deletionTimestamp !== undefined && before?.metadata.deletionTimestamp === undefined) return 'to end'
+  if (after.metadata.deletionTimestamp !== undefined && before?.metadata.deletionTimestamp === undefined) return 'terminating'
   if (isTrue(after, 'Ready') !== isTrue(before, 'Ready')) return isTrue(after, 'Ready') ? 'running and ready' : 'no longer ready'
   return typeof phase === 'string' && phase !== before?.status?.phase && phase !== 'Pending' ? phase : ''
 }

@@ -125,7 +125,7 @@ function asOneStep(chronicle: Chronicle, group: readonly [Write, ...Write[]], na
   const keys = new Set(group.map(keyOf))
   const news = newsIn(chronicle, group)
   const actor = name(message.from)
-  const does = `${call.verb}${actor === 'you' ? '' : 's'} ${call.part === '' ? '' : `the ${call.part} of `}`
+  const does = `${call.verb}${actor === 'you' ? '' : call.verb === 'patch' ? 'es' : 's'} ${call.part === '' ? '' : `the ${call.part} of `}`
   const what = keys.size === 1 ? [...keys][0] : `${keys.size} ${call.resource}`
   const times = group.length > keys.size ? `, ${group.length} times` : ''
   return {

@@ -33,7 +33,7 @@ export function waitsOf(chronicle: Chronicle, request: MessageRecord): Answered 
   const name = shortNames(chronicle, answer.atUs)
   const sums = new Map<string, Wait>()
   const add = (text: string, us: number): void => void sums.set(text, { text, us: (sums.get(text)?.us ?? 0) + Math.max(0, us) })
-  const taking = ({ to }: MessageRecord): string => (to === request.from ? 'on the way back' : `until ${name(speakerOf(to))} took it up`)
+  const taking = ({ to }: MessageRecord): string => (to === request.from ? 'on the way back' : `waiting for ${name(speakerOf(to))}`)
   let message = answer
   for (let legs = 0; legs < legsMax && message !== request; legs++) {
     add(taking(message), message.atUs - message.sentUs)

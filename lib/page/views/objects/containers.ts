@@ -77,6 +77,6 @@ export function shellEndIn(text: string, { namespace, pod, container }: Record<'
   const { status, message = text, details } = statusIn(text)
   const code = status === 'Success' ? '0' : details?.causes?.find(({ reason }) => reason === 'ExitCode')?.message
   if (code !== undefined) return `The shell exited with code ${code}.`
-  if (!message.includes('executable file not found')) return `There is no shell: ${message}`
-  return `This container has no shell. To add one beside it: kubectl debug -it -n ${namespace} ${pod} --target=${container} --image=busybox`
+  if (!message.includes('executable file not found')) return `Cannot open a shell: ${message}`
+  return `This container has no shell. To add a debug container: kubectl debug -it -n ${namespace} ${pod} --target=${container} --image=busybox`
 }

@@ -67,7 +67,7 @@ export class LogLines {
     const time = line.slice(0, Math.max(0, space))
     const isKnown = this.#isKnown(time)
     if (this.#isFirst && !isKnown && this.#lines.length > 0) {
-      this.#push('', this.#hasEnded || this.#lastRun !== this.#run ? 'The container started again.' : 'Some lines are missing.')
+      this.#push('', this.#hasEnded || this.#lastRun !== this.#run ? 'The container restarted.' : 'Some lines are missing.')
     }
     this.#isFirst = false
     if (isKnown) return
@@ -75,7 +75,7 @@ export class LogLines {
     this.#lastRun = this.#run
     this.#hasEnded = false
     const text = line.slice(space + 1).replace(/\r$/, '')
-    this.#push(time, (text.length > logLineLengthMax ? `${text.slice(0, logLineLengthMax)}… (cut)` : text).replace(colours, ''))
+    this.#push(time, (text.length > logLineLengthMax ? `${text.slice(0, logLineLengthMax)}… (truncated)` : text).replace(colours, ''))
   }
 
   /** Of another run an earlier time proves nothing: its node's clock may have been set back. */

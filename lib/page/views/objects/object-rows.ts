@@ -1,6 +1,7 @@
 // Object rows: the objects as lines of a tree, of which only what is unfolded is worked out. What is not as asked for stands first.
 
 import { containerHealth, type Health, type Item, type Level, troubleOf } from '../../../kubernetes/health/index.js'
+import { counted } from '../naming.js'
 import { nameOf, type Objects, type Part } from './objects.js'
 
 export type Grouping = 'workloads' | 'services' | 'nodes' | 'kinds'
@@ -123,7 +124,7 @@ class Tree {
       if (items.length === 0) continue
       const isOpen = this.#isOpen(kind, items.length, false)
       const bad = items.filter(({ health }) => health.level === 'bad').length
-      const text = bad === 0 ? `${items.length}` : `${items.length}, ${bad} not as asked for`
+      const text = bad === 0 ? `${items.length}` : `${items.length}, ${bad} unhealthy`
       const level = bad === 0 ? 'good' : 'bad'
       this.rows.push({ ...nothing, id: kind, name: kind, level, text, partCount: items.length, isOpen })
       if (!isOpen) continue
@@ -168,7 +169,7 @@ function containersOf(item: Item): Omit<Row, 'id' | 'depth'>[] {
   return specsOf(item).map(({ name, image = '' }) => {
     const status = statuses.find(found => found.name === name)
     const health: Health = status === undefined ? { level: 'waiting', text: 'not started', reason: '' } : containerHealth(status)
-    const restarts = status?.restartCount > 0 ? `, started again ${status.restartCount} times` : ''
+    const restarts = status?.restartCount > 0 ? `, ${counted(status.restartCount, 'restart')}` : ''
     return { ...nothing, ...health, text: `${health.text}${restarts}, ${image}`, key, kind: 'Container', name, atUs }
   })
 }

@@ -11,7 +11,7 @@ import { counted } from '../naming.js'
 
 export interface Part {
   readonly item: Item
-  /** What it is to the one above it: `gets requests`. Empty: nothing to say. */
+  /** What it is to the one above it: `receives traffic`. Empty: nothing to say. */
   readonly note: string
   /** That is not as it should be, whatever the object says of itself. */
   readonly isBad?: boolean
@@ -126,7 +126,7 @@ export class Objects {
       const slices = this.#slices.get(nameOf(item)) ?? []
       const isBad = selects(item) && !slices.some(({ object }) => (object.endpoints ?? []).some(isReady))
       const partCount = slices.length + (selects(item) ? 1 : 0)
-      return { item, note: isBad ? 'no pod gets its requests' : '', isBad, partCount, parts: () => this.#behind(item, slices) }
+      return { item, note: isBad ? 'no ready endpoints' : '', isBad, partCount, parts: () => this.#behind(item, slices) }
     })
   }
 
@@ -138,14 +138,14 @@ export class Objects {
       return { item: slice, note: counted((slice.object.endpoints ?? []).length, 'endpoint'), partCount: pods.length, parts: () => pods }
     })
     const others = this.#selected(service).filter(item => !listed.has(item))
-    return [...parts, ...others.map(item => ({ item, note: 'in no EndpointSlice', ...noParts }))]
+    return [...parts, ...others.map(item => ({ item, note: 'not in any EndpointSlice', ...noParts }))]
   }
 
   #endpoints(slice: Item): readonly Part[] {
     const endpoints: readonly any[] = slice.object.endpoints ?? []
     return endpoints.flatMap(({ targetRef, conditions = {}, addresses = [] }) => {
       const item = this.#byUid.get(targetRef?.uid)
-      const note = conditions.ready === false ? 'gets no requests' : `gets requests at ${addresses[0] ?? '?'}`
+      const note = conditions.ready === false ? 'receives no traffic' : `receives traffic at ${addresses[0] ?? '?'}`
       return item === undefined ? [] : [{ item, note, ...noParts }]
     })
   }

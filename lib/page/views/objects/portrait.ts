@@ -48,9 +48,9 @@ const workload = ({ spec = {}, status = {} }: TracedObject): Trait[] => [
     name: 'Replicas',
     text: few(
       [
-        `${spec.replicas ?? 1} asked for`,
+        `${spec.replicas ?? 1} desired`,
         `${status.readyReplicas ?? 0} ready`,
-        status.updatedReplicas !== undefined && `${status.updatedReplicas} new`
+        status.updatedReplicas !== undefined && `${status.updatedReplicas} updated`
       ].filter(part => part !== false)
     )
   },
@@ -67,7 +67,7 @@ const byKind: Readonly<Record<string, (object: TracedObject) => Trait[]>> = {
   StatefulSet: workload,
   Pod: ({ spec = {}, status = {} }) => [
     { name: 'Node', text: text(spec.nodeName), key: `minions/${spec.nodeName}` },
-    { name: 'Address', text: text(status.podIP) },
+    { name: 'IP', text: text(status.podIP) },
     { name: 'Images', text: imagesOf(spec) },
     { name: 'Requests', text: requestsOf(spec) },
     {
@@ -79,16 +79,16 @@ const byKind: Readonly<Record<string, (object: TracedObject) => Trait[]>> = {
   ],
   Node: ({ spec = {}, status = {} }) => [
     {
-      name: 'Offers',
+      name: 'Allocatable',
       text: few(['cpu', 'memory', 'pods'].map(name => status.allocatable?.[name] && `${status.allocatable[name]} ${name}`))
     },
     { name: 'Taints', text: few((spec.taints ?? []).map(({ key, value, effect }: any) => `${key}${value ? `=${value}` : ''}:${effect}`)) },
-    { name: 'Pod addresses', text: text(spec.podCIDR) },
+    { name: 'Pod CIDR', text: text(spec.podCIDR) },
     { name: 'Kubelet', text: text(status.nodeInfo?.kubeletVersion) }
   ],
   Service: ({ spec = {} }) => [
     { name: 'Type', text: text(spec.type) },
-    { name: 'Address', text: text(spec.clusterIP) },
+    { name: 'Cluster IP', text: text(spec.clusterIP) },
     {
       name: 'Ports',
       text: few((spec.ports ?? []).map(({ port, targetPort = port, protocol }: any) => `${port} → ${targetPort} ${protocol ?? ''}`.trim()))

@@ -121,24 +121,24 @@ function whySilent(chronicle: Chronicle, { message }: Said, answer: Said | undef
   const voter = chronicle.actorAt(message.to, message.atUs)
   if (voter === undefined || voter.state === 'down') return 'it is down'
   if (voter.state === 'paused') return 'it is paused'
-  if (message.isLost === true) return 'the question is lost'
-  if (answer !== undefined) return answer.message.isLost === true ? 'its answer is lost' : ''
+  if (message.isLost === true) return 'the request was lost'
+  if (answer !== undefined) return answer.message.isLost === true ? 'its response was lost' : ''
   // Raft §6: who hears a leader does not even answer, so that nobody can disturb it.
   const { leader = '' } = voter.facts
-  if (leader === message.to) return 'it leads'
+  if (leader === message.to) return 'it is the leader'
   return leader === '' ? '' : `it still follows ${leader}`
 }
 
 function whyNot(chronicle: Chronicle, question: Said, answer: Said, term: number, votes: readonly Said[]): string {
   const { from, to } = question.message
-  if (answer.term > term) return `it is in term ${answer.term} already`
+  if (answer.term > term) return `it is already in term ${answer.term}`
   const { leader = '', logIndex = 0 } = chronicle.actorAt(to, answer.message.sentUs)?.facts ?? {}
-  if (leader !== '') return leader === to ? `it leads term ${answer.term}` : `it follows ${leader}`
+  if (leader !== '') return leader === to ? `it is the leader of term ${answer.term}` : `it follows ${leader}`
   const own = votes.find(said => said.message.from === to && said.type === 'vote' && said.term === term)
-  if (own !== undefined && own.message.sentUs <= answer.message.sentUs) return 'it stands itself'
+  if (own !== undefined && own.message.sentUs <= answer.message.sentUs) return 'it is a candidate itself'
   const given = votes.find(said => said.message.from === to && said.message.to !== from && said.type === 'voteResponse' && said.granted)
-  if (given?.term === term) return `its vote went to ${given.message.to}`
-  return Number(logIndex) > question.lastIndex ? `its log goes further: to ${logIndex}` : 'its log is newer'
+  if (given?.term === term) return `it already voted for ${given.message.to}`
+  return Number(logIndex) > question.lastIndex ? `its log is longer and ends at entry ${logIndex}` : 'its log is newer'
 }
 
 /** It is elected if it says so, before anybody stands in a later term. */

@@ -25,19 +25,23 @@ export function refusalOf(chronicle: Chronicle, { from, to, sentUs }: MessageRec
   const unknown = { word: 'no', why: 'the reason was not recorded' }
   if (question === undefined || voter === undefined) return unknown
   const { term, vote = '', leader, logIndex, details } = voter
-  if (answer.term > question.term) return { word: `no, this is term ${answer.term}`, why: `it is in term ${answer.term} already` }
+  if (answer.term > question.term) return { word: `no, this is term ${answer.term}`, why: `it is already in term ${answer.term}` }
   if (term === question.term && vote !== '' && vote !== to) {
     const other = memberName(vote)
-    const why = `it has one vote in term ${term}, and gave it to ${vote === from ? 'itself' : other}`
+    const why = `it already voted for ${vote === from ? 'itself' : other} in term ${term}`
     return { word: `no, I voted for ${vote === from ? 'myself' : other}`, why }
   }
-  if (term === question.term && leader !== '') return { word: 'no, we have a leader', why: `${memberName(leader)} leads term ${term}` }
+  if (term === question.term && leader !== '')
+    return { word: 'no, we have a leader', why: `${memberName(leader)} is the leader of term ${term}` }
   const { lastIndex, lastTerm } = question.fields
   const ownTerm = details?.terms.at(-1)
   if (ownTerm !== undefined && ownTerm > Number(lastTerm))
-    return { word: 'no, your log is older', why: `its own last entry is of term ${ownTerm}, the candidate's of term ${lastTerm}` }
+    return {
+      word: 'no, your log is older',
+      why: `its own last entry is from term ${ownTerm}, and the candidate's is from term ${lastTerm}`
+    }
   if (logIndex <= Number(lastIndex)) return unknown
-  return { word: 'no, your log is shorter', why: `its own log goes to ${logIndex}, the candidate's only to ${lastIndex}` }
+  return { word: 'no, your log is shorter', why: `its own log ends at entry ${logIndex}, and the candidate's ends at ${lastIndex}` }
 }
 
 /** Why that member began to ask for pre-votes then: as a sentence without its full stop, and as the reason for which it leads. */
@@ -46,7 +50,7 @@ export function causeOf(chronicle: Chronicle, address: string, us: number): { re
   const isForced = chronicle
     .eventsBetween(us - handedUsMax, us)
     .some(event => event.what === 'deed' && event.deed === 'timeout' && event.targets.includes(address))
-  if (isForced) return { text: `${name} times out because you said so`, brief: 'you made it time out' }
+  if (isForced) return { text: `${name} times out because you forced it to`, brief: 'you forced it to time out' }
   const states = chronicle.actorStates(address)
   const led = states.findLastIndex(({ atUs, facts }) => atUs <= us && (facts.leader ?? '') !== '')
   const lostUs = states[led + 1]?.atUs ?? us
@@ -55,20 +59,20 @@ export function causeOf(chronicle: Chronicle, address: string, us: number): { re
     said => isQuestion(said) && said.message.from === address && said.message.sentUs >= Math.max(lostUs, bornUs)
   )
   if (hasTried)
-    return { text: `The last try brought no leader, and ${name}'s timer runs out again`, brief: 'a try failed, its timer ran out again' }
+    return { text: `No leader was elected, and ${name}'s timer expires again`, brief: 'an election failed, its timer expired again' }
   if (us - bornUs < startUsMax && bornUs >= (states[led]?.atUs ?? 0))
-    return { text: `${name} has just started and knows of no leader, so it stands at once`, brief: 'it was the first to ask' }
+    return { text: `${name} has just started and has no leader, so it starts an election`, brief: 'it asked for votes first' }
   const leader = bornUs > (states[led]?.atUs ?? 0) ? address : String(states[led]?.facts.leader ?? address)
-  if (leader === address) return { text: `${name} knows of no leader, and its timer runs out`, brief: 'its timer ran out' }
+  if (leader === address) return { text: `${name} has no leader, and its timer expires`, brief: 'its timer expired' }
   const old = memberName(leader)
   if (chronicle.messagesBetween(us - hintUsMax, us).some(({ kind, from, to }) => kind === 'down' && from === leader && to === address))
-    return { text: `${name} saw its connection to ${old} close, so it cuts its timer short`, brief: `${old} died, it asked in time` }
+    return { text: `${name} saw its connection to ${old} close, so it times out early`, brief: `${old} died, it asked for votes in time` }
   const timeout = chronicle.detailAt(address, us - 1)?.timeout
   const length = timeout === undefined ? '' : ` of ${duration(timeout.untilUs - timeout.sinceUs)}`
-  return { text: `${name}'s timer${length} runs out with no word from ${old}`, brief: `${old} fell silent, its own timer ran out` }
+  return { text: `${name}'s timer${length} expires with no message from ${old}`, brief: `${old} went silent, its own timer expired` }
 }
 
-/** `control-0 fell silent, its own timer ran out, and control-1 voted for it`. Empty: the election was not recorded. */
+/** `control-0 went silent, its own timer expired, and control-1 voted for it`. Empty: the election was not recorded. */
 export function whyLeads(chronicle: Chronicle, address: string, term: number, us: number): string {
   const votes = votesBy(chronicle, us)
   const asked = (type: string) => votes.findLast(said => said.type === type && said.term === term && said.message.from === address)
@@ -76,6 +80,6 @@ export function whyLeads(chronicle: Chronicle, address: string, term: number, us
   const supporters = vote === undefined ? [] : supportersOf(votes, vote, us)
   if (supporters.length === 0) return ''
   const voted = `${memberNames(supporters)} voted for it`
-  if (vote?.fields.force === true) return `the last leader handed over to it, and ${voted}`
+  if (vote?.fields.force === true) return `the previous leader transferred leadership to it, and ${voted}`
   return preVote === undefined ? voted : `${causeOf(chronicle, address, askedUs(chronicle, preVote)).brief}, and ${voted}`
 }

@@ -100,7 +100,7 @@ function ofMessage(chronicle: Chronicle, message: MessageRecord): Occasion[] {
   const occasions: Occasion[] = dropUs !== undefined && dropUs <= wayUs ? [] : [{ ...about, atUs: wayUs, text: told }]
   if (dropUs !== undefined) {
     const text = (): string =>
-      `You drop “${sayingOf(chronicle, message).word}”. ${memberName(to)} never gets it, and nobody tells ${memberName(from)}.`
+      `You drop “${sayingOf(chronicle, message).word}”. ${memberName(to)} never receives it, and ${memberName(from)} is not notified.`
     occasions.push({ ...about, isRoutine: false, atUs: dropUs, text })
   }
   return [...occasions, ...votes.flatMap(vote => ofVote(chronicle, vote))]
@@ -116,7 +116,7 @@ function ofVote(chronicle: Chronicle, said: Vote): Occasion[] {
   if (said.type === 'preVote') occasions.push({ ...sender, text: () => `${causeOf(chronicle, from, sentUs).text}.` })
   if (said.type === 'vote') {
     const why = said.fields.force === true ? 'was told to take over' : 'knows that a majority would vote for it'
-    occasions.push({ ...sender, text: () => `${memberName(from)} ${why}. It begins term ${said.term}, and votes for itself.` })
+    occasions.push({ ...sender, text: () => `${memberName(from)} ${why}. It starts term ${said.term} and votes for itself.` })
   }
   if (isLost === true) return occasions
   const heard = isQuestion(said) ? () => silenceAfter(chronicle, message, said.term) : () => splitAfter(chronicle, message, said.type)
@@ -138,16 +138,16 @@ function silenceAfter(chronicle: Chronicle, { from, to, atUs }: MessageRecord, t
   if (!isSilent) return ''
   const why =
     voter.leader === to
-      ? 'it leads, and a majority still answers it'
-      : `it heard from ${memberName(voter.leader)} too recently to give up on it`
-  return `${memberName(to)} does not answer ${memberName(from)}: ${why}.`
+      ? 'it is the leader, and a majority still responds to it'
+      : `it heard from ${memberName(voter.leader)} too recently to support an election`
+  return `${memberName(to)} does not respond to ${memberName(from)}: ${why}.`
 }
 
 function splitAfter(chronicle: Chronicle, { to, atUs }: MessageRecord, type: string): string {
   const members = raftMembersAt(chronicle, atUs)
   if (type !== 'voteResponse' || !isSplit(members)) return ''
   const needed = Math.floor(members.filter(({ role }) => role !== 'learner').length / 2) + 1
-  return `The vote is split: ${memberName(to)} has only its own, and needs ${needed}. It waits for a timer of random length.`
+  return `The vote is split: ${memberName(to)} has only its own vote and needs ${needed}. It waits for a new random timeout.`
 }
 
 // Members -----------------------------------------------------------------------------------------------------
@@ -164,24 +164,24 @@ function ofStates(chronicle: Chronicle, address: string, fromUs: number, toUs: n
     const isAs = ({ facts }: Pick<ActorRecord, 'facts'>): boolean => facts.term === now.facts.term && (facts.role === 'leader') !== led
     const atUs = chronicle.detailsBetween(address, now.atUs - saveUsMax, now.atUs + saveUsMax).find(isAs)?.atUs ?? now.atUs
     const why =
-      now.facts.term === before.facts.term ? 'no majority has answered it for an election timeout' : `it hears of term ${now.facts.term}`
+      now.facts.term === before.facts.term ? 'no majority responded within an election timeout' : `it has seen term ${now.facts.term}`
     return [
       {
         isRoutine: false,
         atUs,
-        text: () => (led ? `${name} stops leading: ${why}.` : victoryOf(chronicle, address, Number(now.facts.term), atUs))
+        text: () => (led ? `${name} steps down: ${why}.` : victoryOf(chronicle, address, Number(now.facts.term), atUs))
       }
     ]
   })
 }
 
 function fateIn(before: ActorRecord, now: ActorRecord): string {
-  const silence = before.facts.role === 'leader' ? ' It sends no more heartbeats, so nothing sets the timers of the others back.' : ''
+  const silence = before.facts.role === 'leader' ? ' Its heartbeats stop, so the other members no longer reset their timers.' : ''
   if (now.state === 'down') return `goes down.${silence}`
   if (now.state === 'paused') return `is paused.${silence}`
   return before.state === 'paused'
-    ? 'goes on, and knows nothing of what happened meanwhile.'
-    : 'starts, and reads term, vote and log from its disk.'
+    ? 'resumes, unaware of what happened while it was paused.'
+    : 'starts and reads its term, vote and log from disk.'
 }
 
 function victoryOf(chronicle: Chronicle, address: string, term: number, us: number): string {
@@ -189,9 +189,9 @@ function victoryOf(chronicle: Chronicle, address: string, term: number, us: numb
   const asked = votes.findLast(said => said.type === 'vote' && said.term === term && said.message.from === address)
   const supporters = asked === undefined ? [] : supportersOf(votes, asked, us)
   const name = memberName(address)
-  if (supporters.length === 0) return `${name} leads term ${term}.`
+  if (supporters.length === 0) return `${name} becomes the leader of term ${term}.`
   const all = raftMembersAt(chronicle, us).filter(({ role }) => role !== 'learner').length
-  return `${name} leads term ${term}: with ${memberNames(supporters)} it has ${supporters.length + 1} votes of ${all}, a majority.`
+  return `${name} becomes the leader of term ${term}: with ${memberNames(supporters)} it has ${supporters.length + 1} of ${all} votes, a majority.`
 }
 
 /** Of a leader. A follower's mark moves when a message says so, and that is a step already. */
@@ -199,7 +199,7 @@ function ofCommits(chronicle: Chronicle, address: string, fromUs: number, toUs: 
   return chronicle.detailsBetween(address, fromUs, toUs).flatMap(({ atUs, facts: { role, commitIndex } }) => {
     const before = chronicle.detailAt(address, atUs - 1)?.facts
     if (role !== 'leader' || before?.role !== 'leader' || commitIndex === before.commitIndex) return []
-    const text = (): string => `A majority has entry ${commitIndex} now, so ${memberName(address)} moves its commit mark there.`
+    const text = (): string => `A majority now has entry ${commitIndex}, so ${memberName(address)} commits it.`
     return [{ atUs, isRoutine: true, text }]
   })
 }

@@ -56,7 +56,7 @@ export function ringAt(chronicle: Chronicle, us: number): Ring {
     .filter(message => message.type === 'raft' && isMember(message.from) && isMember(message.to) && endOf(message) > us)
   return {
     headline: headlineOf(chronicle, members, us),
-    unknown: isTold ? '' : 'Only the playground records the timers, and the term of every entry.',
+    unknown: isTold ? '' : 'Only the playground records the timers and the term of every entry.',
     members: members.map(member => memberOf(member, firstIndex, spans)),
     messages: messages.slice(-messagesMax).map(message => messageOf(chronicle, message, us)),
     lastIndex
@@ -68,18 +68,18 @@ function headlineOf(chronicle: Chronicle, members: readonly RaftMember[], us: nu
   const [leader, former] = running.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)
   if (leader !== undefined) {
     const why = whyLeads(chronicle, leader.address, leader.term, us)
-    const rival = former === undefined ? '' : ` ${memberName(former.address)} has not heard of it yet.`
-    return `${memberName(leader.address)} leads term ${leader.term}${why === '' ? '' : `: ${why}`}.${rival}`
+    const rival = former === undefined ? '' : ` ${memberName(former.address)} does not know that yet.`
+    return `${memberName(leader.address)} is the leader of term ${leader.term}${why === '' ? '' : `: ${why}`}.${rival}`
   }
   const voters = members.filter(({ role }) => role !== 'learner')
   const count = voters.filter(({ state }) => state === 'running').length
-  if (count > 0 && count * 2 <= voters.length) return `Nobody can lead: ${count} of ${voters.length} members is no majority.`
+  if (count > 0 && count * 2 <= voters.length) return `No leader can be elected: ${count} of ${voters.length} members is not a majority.`
   const standing = running.filter(({ role }) => role === 'candidate' || role === 'preCandidate').map(({ address }) => address)
   if (isSplit(members)) return `Split vote in term ${running[0]?.term}: ${memberNames(standing)} each have only their own vote.`
-  if (standing.length > 0) return `Nobody leads: ${memberNames(standing)} ${standing.length === 1 ? 'asks' : 'ask'} for votes.`
+  if (standing.length > 0) return `There is no leader: ${memberNames(standing)} ${standing.length === 1 ? 'is' : 'are'} asking for votes.`
   const silent = members.find(({ address, state }) => state !== 'running' && running.some(({ leader }) => leader === address))
-  if (silent === undefined) return 'Nobody leads.'
-  return `Nobody leads: ${memberName(silent.address)} is ${silent.state}, and the others still wait for its heartbeat.`
+  if (silent === undefined) return 'There is no leader.'
+  return `There is no leader: ${memberName(silent.address)} is ${silent.state}, and the others are still waiting for its heartbeat.`
 }
 
 // Members -----------------------------------------------------------------------------------------------------

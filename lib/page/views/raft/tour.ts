@@ -80,14 +80,14 @@ function heartbeats({ chronicle, us, others }: Scene): Chapter {
   const leader = leaderAt(chronicle, us)
   if (leader === undefined)
     return {
-      text: 'Three stores keep the state of this cluster. They are electing one of them to lead.',
+      text: 'Three store members hold the state of this cluster. They are electing a leader.',
       about: others,
       beginUs: calmUs,
       holdUs: undefined
     }
   const name = memberName(leader)
   const kill: Action = { action: 'kill', targets: [machineOf(leader)], power: true, stayDown: true }
-  const text = `${name} leads. The timers of the others run down, and each message from ${name} sets them back.`
+  const text = `${name} is the leader. The other members' timers count down, and each message from ${name} resets them.`
   const offer: TourOffer = { title: 'Cut its power', actions: [kill], progress: { part: 'silence', fallen: leader, sinceUs: us } }
   return {
     text,
@@ -122,27 +122,27 @@ function campaigning({ chronicle, us, fallen, sinceUs }: Scene): Pick<Chapter, '
   if (first === undefined) return undefined
   const name = memberNames(about)
   if (first.role === 'leader') return { text: `${name} has won. Its first entry is committed once a majority has it.`, about }
-  if (first.role === 'preCandidate') return { text: `Time is up for ${name}. It first asks whether it could win at all.`, about }
-  return { text: `It could. So ${name} begins term ${first.term}, votes for itself, and needs one more vote.`, about }
+  if (first.role === 'preCandidate') return { text: `${name} has timed out. It first asks whether it could win an election.`, about }
+  return { text: `${name} could win, so it starts term ${first.term}, votes for itself, and needs one more vote.`, about }
 }
 
 function silence(scene: Scene): Chapter {
   const { fallen, sinceUs, others } = scene
-  const waiting = { text: `Nobody is told that ${memberName(fallen)} is gone. But nothing sets the timers back any more.`, about: others }
+  const waiting = { text: `The others are not told that ${memberName(fallen)} is down, but nothing resets their timers.`, about: others }
   const running = campaigning(scene) ?? waiting
   const won = victoryIn(scene)
   if (won === undefined) return { ...running, holdUs: undefined }
-  const why = won.first?.from === won.address ? 'its timer ran out first' : 'the first to ask got no yes, then its own timer ran out'
-  const text = `${memberName(won.address)} leads: ${why}, and ${won.voters} voted for it. What if both timers had run out at once?`
+  const why = won.first?.from === won.address ? 'its timer expired first' : 'the first candidate got no votes, then its own timer expired'
+  const text = `${memberName(won.address)} won: ${why}, and ${won.voters} voted for it. What if both timers had expired at the same time?`
   const fromUs = sinceUs + silenceUs
   const offer: TourOffer = { title: 'Go back and try', fromUs, actions: [], progress: { part: 'again', fallen, sinceUs: fromUs } }
   return { ...running, holdUs: won.atUs + settledUs, stop: { text, about: [won.address], offer } }
 }
 
 function again({ us, fallen, sinceUs, others }: Scene): Chapter {
-  const running = { text: `Back in the silence: ${memberName(fallen)} is gone, and both timers still run.`, about: others }
+  const running = { text: `You are back before the election: ${memberName(fallen)} is down, and both timers are running.`, about: others }
   const offer: TourOffer = {
-    title: 'Time both out now',
+    title: 'Expire both timers',
     ...(us === sinceUs ? {} : { fromUs: sinceUs }),
     actions: [{ action: 'timeout', targets: others }],
     progress: { part: 'split', fallen, sinceUs }
@@ -151,15 +151,15 @@ function again({ us, fallen, sinceUs, others }: Scene): Chapter {
 }
 
 function split({ chronicle, fallen, sinceUs, others }: Scene): Chapter {
-  const running = { text: 'Both ask at the same moment, and each would vote for the other. So both stand.', about: others }
+  const running = { text: 'Both ask at the same moment, and each would vote for the other, so both become candidates.', about: others }
   const refusals = votesBy(chronicle, sinceUs + silenceUs / 2)
     .filter(({ type, fields, message }) => type === 'voteResponse' && fields.granted !== true && message.sentUs > sinceUs)
     .map(({ message }) => message)
   const last = refusals[1]
   if (last === undefined || !isSplit(raftMembersAt(chronicle, last.atUs))) return { ...running, holdUs: undefined }
   const holdUs = Math.floor((last.sentUs + last.atUs) / 2) // While the second no is in sight.
-  const text = 'A split vote. Each has one vote in this term and gave it to itself, so nobody has 2 of 3. How can that end?'
-  const offer: TourOffer = { title: 'Go on', actions: [], progress: { part: 'chance', fallen, sinceUs: holdUs } }
+  const text = 'The vote is split. Each member voted for itself, so neither has 2 of 3 votes. How is the tie broken?'
+  const offer: TourOffer = { title: 'Continue', actions: [], progress: { part: 'chance', fallen, sinceUs: holdUs } }
   return { ...running, holdUs, stop: { text, about: others, offer } }
 }
 
@@ -169,12 +169,12 @@ function chance(scene: Scene): Chapter {
     const leftUs = (chronicle.detailAt(address, sinceUs)?.timeout?.untilUs ?? sinceUs) - sinceUs
     return `${memberName(address)} has ${duration(leftUs)}`
   })
-  const running = campaigning(scene) ?? { text: `Each drew a new timer by chance: ${waits.join(', ')}.`, about: others }
+  const running = campaigning(scene) ?? { text: `Each member picked a new random timeout: ${waits.join(', ')}.`, about: others }
   const won = victoryIn(scene)
   if (won === undefined) return { ...running, holdUs: undefined }
-  const text = `${memberName(won.address)} had the shorter timer, and in term ${won.term} ${won.voters} had a new vote. That is why the timers are random.`
+  const text = `${memberName(won.address)} had the shorter timeout, and ${won.voters} could vote again in term ${won.term}. This is why timeouts are random.`
   const offer: TourOffer = {
-    title: `Bring ${memberName(fallen)} back`,
+    title: `Restart ${memberName(fallen)}`,
     actions: [{ action: 'resume', targets: [machineOf(fallen)] }],
     progress: { part: 'return', fallen, sinceUs: us }
   }
@@ -183,21 +183,21 @@ function chance(scene: Scene): Chapter {
 
 function comeback({ chronicle, fallen, sinceUs }: Scene): Chapter {
   const name = memberName(fallen)
-  const running = { text: `${name} starts with the term and the log on its disk, and waits to hear from a leader.`, about: [fallen] }
+  const running = { text: `${name} reads its term and log from disk and waits to hear from a leader.`, about: [fallen] }
   const follows = chronicle
     .actorStates(fallen)
     .find(({ atUs, state, facts }) => atUs > sinceUs && state === 'running' && (facts.leader ?? '') !== '')
   if (follows === undefined) return { ...running, holdUs: undefined }
-  const text = `${name} has heard of term ${follows.facts.term}, and has caught up. ${yours}`
+  const text = `${name} has learned of term ${follows.facts.term} and has caught up. ${yours}`
   // Its machine's other components start too, and write much.
   return { ...running, beginUs: follows.atUs + calmUs, holdUs: follows.atUs + calmUs, stop: { text, about: [fallen], offer: done } }
 }
 
-const yours = 'Now step through it, drop a message, or break any machine.'
+const yours = 'Now step through the election, drop a message, or break any machine.'
 const done: TourOffer = { title: 'Done', actions: [], progress: {}, isLast: true }
 
 function astray({ sinceUs }: Scene): Chapter {
-  const stop = { text: `This run went another way than the tour. ${yours}`, about: [] }
+  const stop = { text: `This run no longer matches the tour. ${yours}`, about: [] }
   const offer: TourOffer = { ...done, title: 'Heal all', actions: [{ action: 'heal', targets: [], all: true }] }
   return { ...stop, holdUs: sinceUs + patienceUs, stop: { ...stop, offer } }
 }

@@ -51,21 +51,21 @@ const candidatesMax = 8
 const stopsAtNodes = 100 // In smaller clusters the scheduler looks at all nodes.
 
 const questions: Readonly<Record<string, string>> = {
-  NodeUnschedulable: 'Does the node take new pods?',
-  NodeName: 'Is it the node that the pod names?',
-  TaintToleration: 'Does the pod tolerate its taints?',
-  NodeAffinity: 'Has it the labels that the pod asks for?',
-  NodePorts: 'Are the host’s ports free?',
-  NodeResourcesFit: 'Is there room, and how much is left?',
-  VolumeRestrictions: 'Has nobody else a volume that is one pod’s at a time?',
-  NodeVolumeLimits: 'Does it take so many volumes?',
-  VolumeBinding: 'Are its volumes there, or can they be?',
-  VolumeZone: 'Is it in the zone of its volumes?',
-  DynamicResources: 'Has it the devices that the pod claims?',
-  PodTopologySpread: 'How many of its like are there already?',
-  InterPodAffinity: 'Are the pods there that it wants near, or far?',
-  NodeResourcesBalancedAllocation: 'Are CPU and memory then used alike?',
-  ImageLocality: 'Is its image there?'
+  NodeUnschedulable: 'Does the node accept new pods?',
+  NodeName: 'Is this the node that the pod names?',
+  TaintToleration: 'Does the pod tolerate the node’s taints?',
+  NodeAffinity: 'Does the node have the labels that the pod requires?',
+  NodePorts: 'Are the host ports free?',
+  NodeResourcesFit: 'Does the pod fit, and how much room is left?',
+  VolumeRestrictions: 'Are the pod’s exclusive volumes free?',
+  NodeVolumeLimits: 'Can the node attach this many volumes?',
+  VolumeBinding: 'Can the pod’s volumes be bound on this node?',
+  VolumeZone: 'Is the node in the same zone as the volumes?',
+  DynamicResources: 'Does the node have the devices that the pod claims?',
+  PodTopologySpread: 'How many similar pods already run there?',
+  InterPodAffinity: 'Are the pod’s affinity and anti-affinity rules met?',
+  NodeResourcesBalancedAllocation: 'Would CPU and memory use be balanced?',
+  ImageLocality: 'Does the node already have the image?'
 }
 
 /** Undefined: there is no such pod at that moment. */
@@ -83,11 +83,11 @@ export function accountOf(chronicle: Chronicle, key: string, us: number): Accoun
     const isOld = binding.atUs <= chronicle.sinceUs
     return {
       ...outline,
-      sentences: [isOld ? 'It was bound before what is known here.' : `It was made for ${node}: no scheduler was asked.`]
+      sentences: [isOld ? 'The pod was bound before the recording began.' : `The pod was created on ${node}, so no scheduler was involved.`]
     }
   }
   const other = otherScheduler(before)
-  if (other !== undefined) return { ...outline, sentences: [`${other} bound it, whose reasons are not known here.`] }
+  if (other !== undefined) return { ...outline, sentences: [`${other} bound the pod. The dashboard cannot explain its decisions.`] }
   let account = known.get(binding)
   if (account === undefined) {
     const { explanation, nominated } = explained(before, asStoredBefore(chronicle, binding))
@@ -131,17 +131,18 @@ const tell = (scheduler: Scheduler, object: TracedObject): void =>
 function waiting(pod: TracedObject, stored: readonly ObjectRecord[]): Account {
   const outline = { boundUs: undefined, node: '', candidates: [], rows: [], others: [] }
   const other = otherScheduler(pod)
-  if (other !== undefined) return { ...outline, sentences: [`It waits for ${other}, which is not ours.`] }
+  if (other !== undefined) return { ...outline, sentences: [`The pod is waiting for ${other}, which is not the built-in scheduler.`] }
   const { explanation, nominated } = explained(pod, stored)
   const conditions: readonly any[] = pod.status?.conditions ?? []
   const said = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False')?.message
   const fits = explanation.feasible.length
-  const now = fits === 0 ? 'No node takes it now.' : `${counted(fits, 'node')} would take it now: the scheduler has not decided yet.`
-  const room = nominated === '' ? [] : [`Room is being made for it on ${nominated}.`]
+  const now =
+    fits === 0 ? 'The pod does not fit on any node.' : `The pod fits on ${counted(fits, 'node')}, but the scheduler has not decided yet.`
+  const room = nominated === '' ? [] : [`The scheduler is preempting pods to make room on ${nominated}.`]
   return {
     ...outline,
     ...pictured(explanation, ''),
-    sentences: [now, ...room, ...(said === undefined ? [] : [`The scheduler said: ${said}`])]
+    sentences: [now, ...room, ...(said === undefined ? [] : [`The scheduler reported: ${said}`])]
   }
 }
 
@@ -150,22 +151,20 @@ function waiting(pod: TracedObject, stored: readonly ObjectRecord[]): Account {
 function reasonsOf({ feasible, totals, plugins }: Explanation, node: string, nominated: string): string[] {
   const out = plugins.find(({ rejections }) => rejections.has(node))?.rejections.get(node)
   if (out !== undefined)
-    return [
-      `${node} took it, though by what was stored it would be out (${out.join(', ')}): the scheduler had heard something else by then.`
-    ]
-  if (nominated === node) return [`Others were removed from ${node} to make room for it, so it went there without a comparison.`]
-  if (feasible.length === 1) return [`Only ${node} could take it.`]
+    return [`${node} was chosen, although the stored objects rule it out (${out.join(', ')}): the scheduler's cache differed at the time.`]
+  if (nominated === node) return [`Other pods were preempted on ${node} to make room, so the pod went there without scoring.`]
+  if (feasible.length === 1) return [`The pod fit only on ${node}.`]
   const own = totals.get(node) ?? 0
   const rivals = feasible.filter(name => name !== node).map(name => ({ name, total: totals.get(name) as number }))
   const best = rivals.reduce((a, b) => (b.total > a.total ? b : a))
   const equals = rivals.flatMap(({ name, total }) => (total === own ? [name] : []))
   if (best.total < own) return [`${node} won with ${own} points, ${own - best.total} more than ${best.name}.`]
-  if (best.total === own) return [`${listed([node, ...equals])} had ${own} points each: chance decided.`]
+  if (best.total === own) return [`${listed([node, ...equals])} had ${own} points each, so the choice was random.`]
   const why =
     feasible.length >= stopsAtNodes
-      ? 'in a cluster of this size the scheduler compares only the first nodes that it finds'
-      : 'the scheduler had heard something else by then'
-  return [`${node} won with ${own} points, though ${best.name} would have ${best.total}: ${why}.`]
+      ? 'in a cluster of this size the scheduler scores only the first nodes that it finds'
+      : "the scheduler's cache differed at the time"
+  return [`${node} won with ${own} points, although ${best.name} would have scored ${best.total}: ${why}.`]
 }
 
 /** The chosen one first, then the best, then who was out. */
@@ -203,7 +202,7 @@ function othersOf(names: readonly string[], plugins: Explanation['plugins']): st
       plugins
         .find(({ rejections }) => rejections.has(name))
         ?.rejections.get(name)
-        ?.join(', ') ?? 'had less or as many points'
+        ?.join(', ') ?? 'scored the same or lower'
     counts.set(reason, (counts.get(reason) ?? 0) + 1)
   }
   return [...counts].sort((a, b) => b[1] - a[1]).map(([reason, count]) => `${count} more: ${reason}`)

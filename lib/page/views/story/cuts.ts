@@ -37,7 +37,7 @@ export function partsOf(cuts: ReadonlySet<string>, machines: readonly string[]):
 function splitSentence([, ...parts]: readonly (readonly string[])[]): string {
   const small = parts[0] ?? []
   if (parts.length > 1 && parts.some(part => part.length > 1))
-    return `The network falls into ${parts.length + 1} parts: ${parts.map(listed).join(' | ')} | the others`
+    return `The network splits into ${parts.length + 1} partitions: ${parts.map(listed).join(' | ')} | the others`
   const names = parts.length > 1 ? parts.flat() : small
   if (names.length === 1) return `${names[0]} is cut off from all others`
   return `${listed(names)} are cut off from ${parts.length > 1 ? 'all others' : 'the others'}`

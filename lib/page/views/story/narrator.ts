@@ -66,7 +66,7 @@ export class Narrator {
       case 'deed':
         return this.#action(happening)
       case 'verdict':
-        return this.#say(happening, 'broken', '', `A promise is broken: ${happening.guarantee}`)
+        return this.#say(happening, 'broken', '', `Violation: ${happening.guarantee}`)
       case 'note':
         return this.#note(happening)
       case 'remark':
@@ -116,11 +116,11 @@ export class Narrator {
     const said = isHarm ? this.#withLeader(action) : inWords(text, targets)
     const sentence = targets.some(target => text.startsWith(target)) ? said : said.charAt(0).toUpperCase() + said.slice(1)
     this.#sentences.say({ atUs, tone: isHarm ? 'harm' : 'plain', subject: targets[0] ?? '', alike }, text, names =>
-      names.length === 1 ? sentence : `${sentence}, and ${names.length - 1} more alike`
+      names.length === 1 ? sentence : `${sentence}, and ${names.length - 1} more like it`
     )
   }
 
-  /** `the power of control-1, whose store leads, is cut` */
+  /** `the power of control-1, whose store is the leader, is cut` */
   #withLeader({ deed, text, targets }: ActionRecord): string {
     const [target = ''] = targets
     const leader = [...this.#leaders].find(
@@ -128,7 +128,7 @@ export class Narrator {
         this.#fateOf(address) === undefined && (address === target || (component === 'store' && machineOf(address) === target))
     )
     if (leader === undefined || !text.includes(target) || !/^(cut|crash|kill|pause)/.test(deed)) return inWords(text, targets)
-    const clause = leader[1] === target ? ', which leads' : `, whose ${leader[0]} leads`
+    const clause = leader[1] === target ? ', which is the leader' : `, whose ${leader[0]} is the leader`
     const isAtEnd = text.endsWith(target) || text.includes(`${target},`)
     return inWords(text.replace(target, `${target}${clause}${isAtEnd ? '' : ','}`), targets)
   }
@@ -207,7 +207,7 @@ export class Narrator {
     const lapsed = fate === undefined ? {} : lapse(atUs, fate.atUs, `it ${fate.how}`)
     const saying = { atUs, tone: 'plain', subject: address, ...lapsed, alike: `rose ${machine} ${fate?.fallUs}`, withinUs: nearUs } as const
     this.#sentences.say(saying, address, names =>
-      names.length > 1 ? `${machine} has ${listed(names.map(partOf))} again` : `${spoken(address)} is back`
+      names.length > 1 ? `${machine} is running ${listed(names.map(partOf))} again` : `${spoken(address)} is running again`
     )
   }
 
@@ -228,7 +228,7 @@ export class Narrator {
     const before = this.#leaders.get(actor)
     const lost = this.#lost.get(actor)
     const isMissed = actor === 'store' && before !== undefined && atUs - this.#missedUs <= nearUs
-    const cause = lost ?? (isMissed ? { atUs: this.#missedUs, how: 'was missed' } : undefined)
+    const cause = lost ?? (isMissed ? { atUs: this.#missedUs, how: 'went silent' } : undefined)
     this.#recovers(atUs)
     this.#leaders.set(actor, address)
     this.#lost.delete(actor)
@@ -237,7 +237,7 @@ export class Narrator {
     const lapsed = cause === undefined ? {} : lapse(atUs, cause.atUs, `${who} ${cause.how}`)
     const again = before === address ? ' again' : ''
     this.#sentences.say({ atUs, tone: 'lead', subject: address, ...lapsed }, address, () =>
-      actor === 'store' ? `${spoken(address)} leads${again}, term ${term}` : `${spoken(address)} leads${again}`
+      actor === 'store' ? `${spoken(address)} becomes leader${again} in term ${term}` : `${spoken(address)} becomes leader${again}`
     )
     if (before !== undefined && before !== address) this.#consequences++
     if (actor !== 'store') return
@@ -251,7 +251,7 @@ export class Narrator {
     if (fate === undefined && atUs - this.#missedUs > nearUs) this.#missedUs = atUs
     const lapsed = fate === undefined ? {} : lapse(atUs, fate.atUs, `it ${fate.how}`)
     this.#sentences.say({ atUs, tone: 'soft', subject: address, ...lapsed, alike: 'orphaned', withinUs: togetherUs }, address, names =>
-      names.length === 1 ? `${spoken(address)} misses its leader` : `${names.length} stores miss their leader`
+      names.length === 1 ? `${spoken(address)} loses its leader` : `${names.length} stores lose their leader`
     )
   }
 
@@ -259,8 +259,8 @@ export class Narrator {
   #gaveUp(atUs: number, address: string): void {
     const fate = this.#fateOf(address)
     const lapsed = fate === undefined ? {} : lapse(atUs, fate.atUs, `it ${fate.how}`)
-    if (!this.#lost.has('store') && this.#leaders.get('store') === address) this.#lost.set('store', { atUs, how: 'gave up' })
-    this.#say({ atUs }, 'wrong', address, `${spoken(address)} leads no longer`, lapsed)
+    if (!this.#lost.has('store') && this.#leaders.get('store') === address) this.#lost.set('store', { atUs, how: 'stepped down' })
+    this.#say({ atUs }, 'wrong', address, `${spoken(address)} steps down as leader`, lapsed)
   }
 
   #wrote({ atUs }: Of<'wrote'>): void {
@@ -268,8 +268,8 @@ export class Narrator {
     const since = this.#awaitsWrite
     this.#awaitsWrite = undefined
     if (since === undefined) return
-    if (since === 'first') return this.#say({ atUs }, 'soft', '', 'The store takes its first write')
-    this.#say({ atUs }, 'plain', '', 'The store takes writes again', lapse(atUs, since.atUs, `its leader ${since.how}`))
+    if (since === 'first') return this.#say({ atUs }, 'soft', '', 'The store accepts its first write')
+    this.#say({ atUs }, 'plain', '', 'The store accepts writes again', lapse(atUs, since.atUs, `its leader ${since.how}`))
   }
 
   #node({ atUs, name, isReady, isNew }: Of<'node'>): void {
@@ -285,15 +285,16 @@ export class Narrator {
 
   #note({ atUs, address, event, fields }: NoteRecord): void {
     const member = spoken(String(fields.member ?? address))
-    if (event === 'log damaged') this.#say({ atUs }, 'wrong', address, `${member} finds its log damaged and asks the others for all of it`)
+    if (event === 'log damaged')
+      this.#say({ atUs }, 'wrong', address, `${member} finds that its log is corrupt and fetches it from the others`)
     if (event === 'rejoined') this.#say({ atUs }, 'plain', address, `${member} has caught up with the others`)
-    if (event === 'cannot begin') this.#say({ atUs }, 'wrong', address, `${member} cannot begin: ${fields.reason}`)
+    if (event === 'cannot begin') this.#say({ atUs }, 'wrong', address, `${member} cannot start: ${fields.reason}`)
     if (event === 'cannot begin') this.#reason = String(fields.reason)
-    const verb = { add: 'joins the store', remove: 'leaves the store', promote: 'may vote now', demote: 'may not vote for now' }[
+    const verb = { add: 'joins the store', remove: 'leaves the store', promote: 'becomes a voter', demote: 'becomes a learner' }[
       String(fields.kind)
     ]
     if (event !== 'membership changed' || verb === undefined) return
-    const after = `${counted(String(fields.voters ?? '').split(' ').length, 'member')} vote`
+    const after = `${counted(String(fields.voters ?? '').split(' ').length, 'voting member')}`
     // Each member tells of it when it hears of it; one that was down, much later.
     const saying = { atUs, tone: 'plain', subject: String(fields.member), after, alike: `member ${fields.index}`, withinUs: 1e15 } as const
     this.#sentences.say(saying, member, () => `${member} ${verb}`)
@@ -329,7 +330,7 @@ export class Narrator {
       return
     }
     const lapsed = { sinceUs: this.#troubleUs, after: `after ${duration(wellUs - this.#troubleUs)}` }
-    if (this.#consequences > 0) this.#say({ atUs: wellUs }, 'good', '', 'Everything is as asked for again', lapsed)
+    if (this.#consequences > 0) this.#say({ atUs: wellUs }, 'good', '', 'Everything is healthy again', lapsed)
     this.#endUs = undefined
   }
 }

@@ -29,7 +29,7 @@ export const remarksOfNote = ({ atUs, address, event, fields }: NoteRecord): Rem
 export function remarksOfFacts({ atUs, address, facts }: ActorRecord, before: ActorRecord | undefined): Remark[] {
   const isNew = ([name, value]: [string, unknown]): boolean => typeof value !== 'number' && value !== getOwn(before?.facts, name)
   if (!Object.entries(facts).some(isNew)) return []
-  return [{ what: 'remark', atUs, address, text: `${spoken(address)} shows ${factsInWords(facts)}`, isLogged: false }]
+  return [{ what: 'remark', atUs, address, text: `${spoken(address)} reports ${factsInWords(facts)}`, isLogged: false }]
 }
 
 /** `role primary, holder –` */

@@ -12,7 +12,7 @@ const detailMax = 120
 
 interface Wish {
   readonly atUs: number
-  /** `it was created`, `it began to lack pods`. */
+  /** `it was created`, `it lost a pod`. */
   readonly since: string
   readonly isLack: boolean
 }
@@ -47,25 +47,27 @@ export class Workloads {
     const isPod = kind === 'Pod'
     switch (what) {
       case 'asked':
-        this.#wishes.set(key, { atUs, since: 'it was asked for', isLack: false })
+        this.#wishes.set(key, { atUs, since: 'it was created', isLack: false })
         return say(
           'plain',
-          isPod ? several(`Pod ${name} is asked for`, 'are asked for') : several(`${kind} ${name} asks for ${pods}`, 'ask for pods')
+          isPod ? several(`Pod ${name} is requested`, 'are requested') : several(`${kind} ${name} requests ${pods}`, 'request pods')
         )
       case 'scaled':
         this.#wishes.set(key, { atUs, since: 'it was scaled', isLack: false })
         return say('plain', several(`${name} is scaled from ${before} to ${pods}`, 'are scaled'))
       case 'changed':
-        this.#wishes.set(key, { atUs, since: 'it was changed', isLack: false })
-        return say('plain', several(`${name} is changed`, 'are changed'))
+        this.#wishes.set(key, { atUs, since: 'it was updated', isLack: false })
+        return say('plain', several(`${name} is updated`, 'are updated'))
       case 'deleted':
         this.#wishes.delete(key)
         return say('plain', several(`${kind} ${name} is deleted`, 'are deleted'))
       case 'lacking':
-        this.#wishes.set(key, { atUs, since: 'it lacked one', isLack: true })
+        this.#wishes.set(key, { atUs, since: 'it lost a pod', isLack: true })
         return say(
           'wrong',
-          isPod ? several(`Pod ${name} is not ready`, 'are not ready') : several(`${name} has ${ready} of its ${pods}`, 'lack pods')
+          isPod
+            ? several(`Pod ${name} is not ready`, 'are not ready')
+            : several(`${name} has ${ready} of ${pods} ready`, 'are missing pods')
         )
       case 'met':
         return this.#met(happening, say)
@@ -76,8 +78,8 @@ export class Workloads {
     const wish = this.#wishes.get(key)
     this.#wishes.delete(key)
     if (wish === undefined || replicas === 0) return
-    const all = replicas === 1 ? 'its pod' : `all its ${replicas} pods`
-    const text = kind === 'Pod' ? `Pod ${name} is ready` : kind === 'Job' ? `Job ${name} is done` : `${name} has ${all}`
+    const all = replicas === 1 ? 'its pod ready' : `all ${replicas} pods ready`
+    const text = kind === 'Pod' ? `Pod ${name} is ready` : kind === 'Job' ? `Job ${name} is complete` : `${name} has ${all}`
     const lost = this.#givenUp
     const lapsed =
       wish.isLack && lost?.fate !== undefined
@@ -90,11 +92,7 @@ export class Workloads {
     if (what === 'givenUp') {
       this.#givenUp = { node, fate: this.#fateOf(`${node}/kubelet`) }
       const saying = { atUs, tone: 'wrong', subject: node, alike: `given up ${node}`, withinUs: nearUs } as const
-      return this.#sentences.say(
-        saying,
-        node,
-        (_, count) => `${counted(count, 'pod')} of ${node} ${count === 1 ? 'is' : 'are'} given up; others take over`
-      )
+      return this.#sentences.say(saying, node, (_, count) => `${counted(count, 'pod')} on ${node} ${count === 1 ? 'is' : 'are'} evicted`)
     }
     // As kubelets say it, with names that stand beside it: `back-off 10s restarting failed container=web pod=web-1_default(…)`.
     const [first = ''] = detail
@@ -106,7 +104,7 @@ export class Workloads {
     const isHomeless = reason === 'has no node'
     this.#sentences.say(saying, name, (names, count) => {
       const who = count > 1 ? `${count} pods of ${owner}` : names[0] === owner ? `Pod ${owner}` : `A pod of ${owner}`
-      if (isHomeless) return `${who} ${count === 1 ? 'fits' : 'fit'} on no node`
+      if (isHomeless) return `${who} ${count === 1 ? 'does' : 'do'} not fit on any node`
       return `${who} ${count === 1 ? 'fails' : 'fail'}: ${reason}`
     })
   }

@@ -324,7 +324,7 @@ function questionIn(text: string): Question | undefined {
     fields: termsOf(fieldText),
     isTied,
     isGuessed,
-    which: [namespace !== '' && `in ${namespace}`, labelText, fieldText, isTied && 'ties only'].filter(Boolean).join(', ')
+    which: [namespace !== '' && `in ${namespace}`, labelText, fieldText, isTied && 'owners and deletions only'].filter(Boolean).join(', ')
   }
   if (questions.size >= questionsMax) questions.clear()
   questions.set(key, question)

@@ -8,8 +8,8 @@ import type { ConsoleKind, Pane } from './pane.js'
 const titles: Readonly<Record<ConsoleKind, string>> = { logs: 'Logs', terminal: 'Terminal' }
 const kinds = Object.keys(titles) as ConsoleKind[]
 const whyNone = {
-  playground: 'Containers of the playground run no program, so they have no log and no shell. Those of `kabuki up` have both.',
-  file: 'A trace has no logs, and nothing runs in it. The page of a running cluster has logs and a terminal.'
+  playground: 'Containers in the playground are simulated, so they have no logs and no shell. Use `kabuki up` to get both.',
+  file: 'A trace does not include logs or a terminal. Use the dashboard of a running cluster to get both.'
 }
 
 /** The key of the pod that each shows, and the button that opened it. */
@@ -32,7 +32,7 @@ export function ConsoleButtons({ play, name }: { readonly play: Play; readonly n
       opened.value = { ...opened.value, [kind]: { name, opener } }
       document.querySelector<HTMLElement>(kind === 'logs' ? '.console-log' : '.console textarea')?.focus() // It may be open already.
     } catch {
-      refusal.value = 'That could not be loaded: reload the page.'
+      refusal.value = 'The console could not be loaded. Reload the page.'
     }
   }
   return (

@@ -76,15 +76,15 @@ export class LogFollower {
       this.#show()
       return true
     } catch {
-      if (!signal.aborted) this.problem.value = 'The cluster does not answer. The log goes on when it does.'
+      if (!signal.aborted) this.problem.value = 'The cluster is not responding. The log will resume when it does.'
       return false
     }
   }
 
   async #problemOf(answer: Response): Promise<string | undefined> {
-    const reason = refusalIn(await answer.text()) || `the cluster refuses (${answer.status})`
+    const reason = refusalIn(await answer.text()) || `the cluster rejected the request (${answer.status})`
     if (answer.status === 404) return undefined // The pod is gone, or not at its node yet: its status says which.
-    return `${this.lines.value.length === 0 ? 'There is no log' : 'The log does not go on'}: ${reason}.`
+    return `${this.lines.value.length === 0 ? 'Cannot read the log' : 'The log was interrupted'}: ${reason}.`
   }
 
   #show(): void {

@@ -17,7 +17,7 @@ export function Logs({ target, container }: ConsoleProps) {
   const restarts = container.restarts === 0 ? '' : `, ${counted(container.restarts, 'restart')}`
   return (
     <>
-      <Lines lines={follower.lines.value} empty={problem === '' ? 'Nothing was written.' : ''} resetBy={follower} />
+      <Lines lines={follower.lines.value} empty={problem === '' ? 'The log is empty.' : ''} resetBy={follower} />
       <div class="console-foot">
         <p role="status" class={problem ? 'bad' : 'soft'}>
           {problem || `Container ${container.state}${restarts}.`}

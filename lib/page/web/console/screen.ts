@@ -65,7 +65,7 @@ export class Screen {
       let gone = 0
       while (this.#waitingBytes > waitingBytesMax / 2 && gone < this.#waiting.length - 1)
         this.#waitingBytes -= this.#waiting[gone++]?.length ?? 0
-      if (this.#waiting.splice(0, gone).length > 0) this.tell('Output came faster than it can be shown, so some was left out.')
+      if (this.#waiting.splice(0, gone).length > 0) this.tell('Output arrived too fast to display, so some was dropped.')
     }
     if (!this.#isWriting) this.#drain()
   }

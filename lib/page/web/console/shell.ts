@@ -24,7 +24,7 @@ export function openShell(target: ConsoleProps['target'], screen: Screen, ended:
     message.set([channel])
     message.set(bytes, 1)
     if (socket.readyState === WebSocket.CONNECTING) early.push(message)
-    else if (socket.bufferedAmount > unsentBytesMax) screen.tell('The program does not read its input, so some was left out.')
+    else if (socket.bufferedAmount > unsentBytesMax) screen.tell('The program is not reading its input, so some was dropped.')
     else if (socket.readyState === WebSocket.OPEN) socket.send(message)
   }
   screen.connect({
@@ -56,9 +56,9 @@ export function openShell(target: ConsoleProps['target'], screen: Screen, ended:
 async function whyRefused(url: URL): Promise<string> {
   try {
     const answer = await fetch(url)
-    const reason = refusalIn(await answer.text()) || `the cluster refuses (${answer.status})`
-    return `There is no shell: ${reason === 'Upgrade request required' ? 'the kubelet does not answer, or the container has ended' : reason}.`
+    const reason = refusalIn(await answer.text()) || `the cluster rejected the request (${answer.status})`
+    return `Cannot open a shell: ${reason === 'Upgrade request required' ? 'the kubelet is not responding, or the container has exited' : reason}.`
   } catch {
-    return 'There is no shell: the cluster does not answer.'
+    return 'Cannot open a shell: the cluster is not responding.'
   }
 }

@@ -20,7 +20,7 @@ export function Terminal({ target, container }: ConsoleProps) {
     }
     const made = import('./screen.js').then(
       ({ Screen }) => (screen.value = box.current === null ? undefined : new Screen(box.current, tell)),
-      () => void tell('The terminal could not be loaded: reload the page.')
+      () => void tell('The terminal could not be loaded. Reload the page.')
     )
     return () => void made.then(one => one?.dispose())
   }, [])
@@ -41,7 +41,7 @@ export function Terminal({ target, container }: ConsoleProps) {
     isHeard.value = !isHeard.value
     screen.value?.setHeard(isHeard.value)
   }
-  const stopped = container.isRunning ? '' : `Container ${container.state}.${hasRun.current ? '' : ' A shell opens when it runs.'}`
+  const stopped = container.isRunning ? '' : `Container ${container.state}.${hasRun.current ? '' : ' A shell will open when it starts.'}`
   return (
     <>
       <button type="button" class="console-for-readers" aria-pressed={isHeard.value} onClick={hear}>

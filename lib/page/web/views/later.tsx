@@ -18,7 +18,7 @@ export function later(name: string, title: string, load: () => Promise<View>): V
         loaded.value = view
       },
       () => {
-        loaded.value = 'This view could not be loaded: reload the page.'
+        loaded.value = 'This view could not be loaded. Reload the page.'
       }
     )
   }

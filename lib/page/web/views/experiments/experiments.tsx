@@ -17,7 +17,7 @@ import { commandReal, followReal, real, refusal, simulate, simulated, sourceOf, 
 const files = (import.meta as unknown as { readonly experiments: Readonly<Record<string, string>> }).experiments
 const ours = Object.keys(files).filter(name => !name.includes('/'))
 const own = 'your-own.yaml'
-const beginning = `question: Does the API take writes again within 5 s when the store's leader dies?
+const beginning = `question: Does the API accept writes again within 5 s when the store's leader dies?
 probes:
   - call: api/write
     longestOutage: { atMost: 5s }
@@ -41,7 +41,7 @@ function ExperimentsView({ play }: { readonly play: Play }) {
     <div class="experiments">
       <section>
         <h2>Run an experiment</h2>
-        <select aria-label="Which experiment" value={file} onChange={event => (chosen.value = event.currentTarget.value)}>
+        <select aria-label="Experiment" value={file} onChange={event => (chosen.value = event.currentTarget.value)}>
           <option value={own}>Your own: write or paste it below</option>
           {ours.map(name => (
             <option key={name} value={name}>
@@ -73,7 +73,7 @@ function Starters({ given, isLive }: { readonly given: GivenExperiment; readonly
         <button type="button" class="main" onClick={() => simulate(given)}>
           Run in the simulator
         </button>
-        <span class="soft">In a cluster of its own, in this tab, under virtual time. The cluster on the stage is not touched.</span>
+        <span class="soft">Runs in a separate cluster in this tab, in virtual time. The cluster shown here is not affected.</span>
       </li>
       <li>
         <button type="button" class={isLive ? 'harm' : ''} disabled={!isLive} onClick={() => commandReal('start', given)}>
@@ -81,8 +81,8 @@ function Starters({ given, isLive }: { readonly given: GivenExperiment; readonly
         </button>
         <span class="soft">
           {isLive
-            ? 'In real time, with real faults. It heals them at its end; a clock that it moves stays moved.'
-            : 'This needs a cluster on threads: use the page of `kabuki up`.'}
+            ? 'Runs in real time with real faults, and heals them at the end. Clock changes are not undone.'
+            : 'This needs a running cluster. Use the dashboard of `kabuki up`.'}
         </span>
       </li>
     </ul>
@@ -94,11 +94,11 @@ function Runs({ play, isLive }: { readonly play: Play; readonly isLive: boolean 
   const { value: there } = simulated
   return (
     <div>
-      {here === undefined && there === undefined && <p class="soft">Its steps and its verdict will stand here.</p>}
+      {here === undefined && there === undefined && <p class="soft">The steps and the result will appear here.</p>}
       {there !== undefined && (
         <Run title="In the simulator" progress={there.progress} stop={stopSimulating}>
           <button type="button" onClick={() => (play.successor.value = sourceOf(there.given))}>
-            Look at this run
+            Open this run
           </button>
         </Run>
       )}
@@ -153,18 +153,18 @@ function Run({ title, progress: { file, doing, checks, report }, stop, children 
 }
 
 function verdictOf({ result, checks, tookMs }: Report): string {
-  if (result === 'error') return 'No verdict'
+  if (result === 'error') return 'No result'
   const failed = checks.filter(check => check.result === 'failed').length
   return `${result === 'passed' ? 'Passed' : `Failed: ${failed} of ${checks.length} checks,`} after ${duration(tookMs * 1000)}`
 }
 
 const marks = { passed: '✓', failed: '✕', skipped: '○' } as const
-const groups = { step: '', always: 'always: ', eventually: 'in the end: ', probe: '' } as const
+const groups = { step: '', always: 'always: ', eventually: 'eventually: ', probe: '' } as const
 
 function CheckLine({ check: { group, name, line, result, detail }, isOver }: { readonly check: Check; readonly isOver: boolean }) {
   return (
     <li class={result}>
-      <span role="img" aria-label={result === 'skipped' && !isOver ? 'to come' : result}>
+      <span role="img" aria-label={result === 'skipped' && !isOver ? 'pending' : result}>
         {marks[result]}
       </span>
       <span>

@@ -46,7 +46,7 @@ export function sourceOf(given: GivenExperiment): Source {
         const { doing, report } = message.progress
         listener.records(message.records)
         if (report !== undefined) listener.ended('')
-        listener.told(report === undefined ? `Playing: ${doing}` : 'Choose a sentence of the story. Your browser’s Back leaves this run.')
+        listener.told(report === undefined ? `Running: ${doing}` : 'Select an event below. Use your browser’s Back button to leave.')
       })
     }
   }
@@ -59,7 +59,8 @@ function workerFor(order: ToExperiment, hear: (message: FromExperiment) => void)
     hear(message)
   }
   started.onmessage = ({ data }) => take(data)
-  started.onerror = event => take({ type: 'failed', reason: `It cannot play here: ${event.message || 'its script did not load'}` })
+  started.onerror = event =>
+    take({ type: 'failed', reason: `The experiment cannot run in this browser: ${event.message || 'its script did not load'}` })
   started.postMessage(order)
   return started
 }

@@ -12,17 +12,17 @@ import type { View } from '../view.js'
 const endedShownMax = 5
 const suggestionsMax = 300
 
-const groups = ['Machines and actors', 'Links', 'Disks of the store', 'Pods', 'Rules of the API'] as const
+const groups = ['Machines and actors', 'Links', 'Store disks', 'Pods', 'API rules'] as const
 
 function groupOf({ takes, draws }: FaultKind): (typeof groups)[number] {
-  if (draws?.role === 'store') return 'Disks of the store'
+  if (draws?.role === 'store') return 'Store disks'
   if (takes === 'pod' || takes === 'future pod') return 'Pods'
-  return takes === 'link' ? 'Links' : takes === 'part or nothing' ? 'Rules of the API' : 'Machines and actors'
+  return takes === 'link' ? 'Links' : takes === 'part or nothing' ? 'API rules' : 'Machines and actors'
 }
 
 function FaultsView({ play }: { readonly play: Play }) {
   if (play.source.faults === undefined)
-    return <p class="soft">This is a recorded run: no fault is in force, and none can begin. The story below tells those that it had.</p>
+    return <p class="soft">This is a recorded run, so you cannot inject faults. Its faults are in the event list below.</p>
   return (
     <div class="faults">
       <InForce play={play} />
@@ -32,7 +32,7 @@ function FaultsView({ play }: { readonly play: Play }) {
 }
 
 function InForce({ play }: { readonly play: Play }) {
-  const [known, setKnown] = useState<FaultsNow | string>('Asking the cluster…')
+  const [known, setKnown] = useState<FaultsNow | string>('Loading…')
   usePolling(async () => play.source.faults?.().then(setKnown, (error: Error) => setKnown(error.message)))
   const { list, nowMs } = typeof known === 'string' ? { list: undefined, nowMs: 0 } : known
   const ended = list?.ended.slice(-endedShownMax).reverse() ?? []
@@ -40,13 +40,13 @@ function InForce({ play }: { readonly play: Play }) {
     records.map(record => <Line key={`${record.id} ${record.sinceMs}`} play={play} record={record} nowMs={nowMs} />)
   return (
     <section>
-      <h2>In force now</h2>
+      <h2>Active faults</h2>
       {typeof known === 'string' && <p class="soft">{known}</p>}
-      {list?.faults.length === 0 && <p class="soft">No fault and no rule is in force.</p>}
-      <ul class="plain" aria-label="In force">
+      {list?.faults.length === 0 && <p class="soft">No faults or rules are active.</p>}
+      <ul class="plain" aria-label="Active faults">
         {lines(list?.faults ?? [])}
       </ul>
-      {ended.length > 0 && <h3>Ended last</h3>}
+      {ended.length > 0 && <h3>Recently ended</h3>}
       <ul class="plain soft" aria-label="Ended">
         {lines(ended)}
       </ul>
@@ -62,7 +62,9 @@ function Line({ play, record, nowMs }: { readonly play: Play; readonly record: F
     hits !== undefined && hitsInWords(hits),
     lasts && held > 0 && `holds ${counted(held, fault.watch === undefined ? 'request' : 'stream')}`,
     lasts &&
-      (untilMs === undefined ? 'until it is ended' : `ends in ${duration(Math.max(1, Math.ceil((untilMs - nowMs) / 1000)) * 1_000_000)}`)
+      (untilMs === undefined
+        ? 'lasts until you end it'
+        : `ends in ${duration(Math.max(1, Math.ceil((untilMs - nowMs) / 1000)) * 1_000_000)}`)
   ]
   // The list is of now, so its buttons do not act at an earlier moment that is looked at.
   const mend = (action: 'heal' | 'release'): void => {
@@ -76,7 +78,12 @@ function Line({ play, record, nowMs }: { readonly play: Play; readonly record: F
         <span class="soft">{notes.filter(Boolean).join(', ')}</span>
       </span>
       {lasts && held > 0 && (
-        <button type="button" aria-label={`Release ${id}`} title="What it holds goes on; the rule stays" onClick={() => mend('release')}>
+        <button
+          type="button"
+          aria-label={`Release ${id}`}
+          title="Release what this rule is holding, and keep the rule active"
+          onClick={() => mend('release')}
+        >
           Release
         </button>
       )}
@@ -96,7 +103,7 @@ function NewFault({ play }: { readonly play: Play }) {
   return (
     <section class="new-fault">
       <h2>Inject a fault</h2>
-      <select aria-label="Which fault" value={kind.name} onChange={event => setName(event.currentTarget.value)}>
+      <select aria-label="Fault type" value={kind.name} onChange={event => setName(event.currentTarget.value)}>
         {groups.map(group => (
           <optgroup key={group} label={group}>
             {kinds

@@ -31,7 +31,7 @@ function LoadView({ play }: { readonly play: Play }) {
   return (
     <div class="load">
       <div class="load-tools">
-        <fieldset class="choice" aria-label="How far back">
+        <fieldset class="choice" aria-label="Time range">
           {spans.map(({ title, us }) => (
             <button key={title} type="button" aria-pressed={us === spanUs.value} onClick={() => (spanUs.value = us)}>
               {title}
@@ -47,8 +47,8 @@ function LoadView({ play }: { readonly play: Play }) {
       ))}
       {!hasThreads && (
         <p class="soft">
-          Threads, mailboxes and memory are told by clusters that run. In a simulated one work takes no time: what is seen here are the
-          times of its network and its disks.
+          Only a running cluster reports threads, mailboxes and memory. In a simulation, computation takes no time, so these charts show
+          only network and disk latency.
         </p>
       )}
     </div>

@@ -36,7 +36,7 @@ export function ChainPanel({ play, chain, pointed, onFit }: ChainProps) {
           {chain.messages.length} messages in {duration(tookUs)}
         </span>
         <button type="button" onClick={() => onFit(beganUs, Math.max(...steps.map(({ untilUs }) => untilUs)))}>
-          Show all of it
+          Zoom to fit
         </button>
       </p>
       {answered !== undefined && <Waits answered={answered} />}
@@ -53,8 +53,8 @@ export function ChainPanel({ play, chain, pointed, onFit }: ChainProps) {
         ))}
       </ol>
       {more > 0 && <p class="soft">and {more} more steps</p>}
-      {events > 0 && <p class="soft">{events} events tell of it</p>}
-      {!chain.isWhole && <p class="soft">It goes on; this is as much as can be shown.</p>}
+      {events > 0 && <p class="soft">Events written: {events}</p>}
+      {!chain.isWhole && <p class="soft">The chain is too long to show in full.</p>}
     </aside>
   )
 }
@@ -62,10 +62,10 @@ export function ChainPanel({ play, chain, pointed, onFit }: ChainProps) {
 /** Where the time of a request went. */
 function Waits({ answered: { tookUs, waits } }: { readonly answered: Answered }) {
   return (
-    <section class="waits" aria-label="What it waited for">
+    <section class="waits" aria-label="Latency breakdown">
       <p>
-        The chosen request was answered after <b>{duration(tookUs)}</b>
-        {waits.length > 0 && ', of which'}
+        The selected request took <b>{duration(tookUs)}</b>
+        {waits.length > 0 && ', including'}
       </p>
       <ul class="plain">
         {waits.map(({ text, us }) => (
@@ -102,7 +102,7 @@ function StepLine({ play, step, pointed, beganUs, isChosen }: StepProps) {
         <span>
           <b>{actor}</b> {text}
           {untilUs - atUs > 1000 && ids.length > 1 && <span class="soft">, within {duration(untilUs - atUs)}</span>}
-          {heard.length > 0 && <span class="soft told">told to {listed(heard)}</span>}
+          {heard.length > 0 && <span class="soft told">seen by {listed(heard)}</span>}
         </span>
       </button>
     </li>

@@ -155,7 +155,7 @@ export class Drawing {
       .eventsBetween(fromUs, toUs)
       .flatMap((event): Mark[] => {
         if (event.what === 'deed') return [{ atUs: event.atUs, text: event.text, colour: event.isHarm ? 'bad' : 'soft' }]
-        if (event.what === 'verdict') return [{ atUs: event.atUs, text: `broken: ${event.guarantee}`, colour: 'bad' }]
+        if (event.what === 'verdict') return [{ atUs: event.atUs, text: `violation: ${event.guarantee}`, colour: 'bad' }]
         if (event.what === 'watch') return []
         return event.event === 'became leader' ? [{ atUs: event.atUs, text: `term ${event.fields.term}`, colour: 'lead' }] : []
       })

@@ -64,8 +64,7 @@ export function Field({ play, drawing, wish, chain, seen, pointed }: Props) {
     >
       <span ref={probe} hidden />
       <p id="messages-keys" class="only-read">
-        Up and down go from message to message, Enter follows one, left and right move through time, plus and minus show less and more of
-        it.
+        Use up and down to select a message, Enter to follow it, left and right to move through time, and plus and minus to zoom.
       </p>
       {ground !== undefined && <LaneNames play={play} ground={ground} />}
       <canvas ref={canvas} />

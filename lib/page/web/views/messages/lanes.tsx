@@ -35,12 +35,13 @@ function LaneName({ play, lane }: NameProps) {
   const record = isMachine ? undefined : play.chronicle.actorAt(key, play.momentUs.value)
   const leads = record?.facts.role === 'leader' || record?.facts.leader === true
   const look = record?.state === 'down' ? 'down' : leads ? 'leads' : ''
+  const label = look === '' ? key : `${key}, ${look === 'leads' ? 'leader' : look}`
   return (
     <button
       type="button"
       class={`quiet ${look}`}
-      title={look === '' ? key : `${key}, ${look}`}
-      aria-label={look === '' ? key : `${key}, ${look}`}
+      title={label}
+      aria-label={label}
       tabIndex={-1} // Who goes by keys has them on the stage, and is soon past the picture.
       aria-pressed={play.selection.value?.name === key}
       onClick={() => play.select(isMachine ? 'machine' : 'actor', key)}

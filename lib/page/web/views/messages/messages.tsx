@@ -35,8 +35,8 @@ function Messages({ play }: { readonly play: Play }) {
       {chain !== undefined && <ChainPanel play={play} chain={chain} pointed={pointed} onFit={(...ends) => fit(play, ...ends)} />}
       <MessageList play={play} wish={wish}>
         {counted(count, 'message')} in {duration(toUs - fromUs)}
-        {isMany && ': each stroke stands for many; choose a place to look closer'}
-        {!isMany && count > 0 && '; idle actors are left out'}
+        {isMany && ': each stroke combines many messages; click to zoom in'}
+        {!isMany && count > 0 && '; idle actors are hidden'}
       </MessageList>
     </div>
   )

@@ -88,7 +88,7 @@ export function paintGaps(pen: Pen, ground: Ground, colours: Colours, gaps: read
     pen.fillRect(x, headPx, Math.max(1, width), ground.height - headPx)
     pen.globalAlpha = 1
     pen.fillStyle = colours.soft
-    if (width > gapTextPx) pen.fillText(`${messages} more not kept`, x + 5, headPx + 6)
+    if (width > gapTextPx) pen.fillText(`${messages} more not recorded`, x + 5, headPx + 6)
   }
 }
 

@@ -38,7 +38,7 @@ export function MessageTools({ play, wishes, lacking }: Props) {
   return (
     <div class="messages-tools">
       {play.source.isSystem !== true && (
-        <fieldset class="topics" aria-label="What is shown">
+        <fieldset class="topics" aria-label="Message types">
           {topics.map(topic => (
             <button key={topic} type="button" class={topic} aria-pressed={shown.value.has(topic)} onClick={() => toggle(topic)}>
               {topicNames[topic]}
@@ -60,16 +60,16 @@ export function MessageTools({ play, wishes, lacking }: Props) {
       )}
       {lacking !== undefined && (
         <button type="button" onClick={() => seek(play, lacking)}>
-          Look at other times
+          Find the nearest match
         </button>
       )}
       {chosen?.what === 'object' && <FollowObject play={play} name={chosen.name} />}
       <fieldset class="zoom" aria-label="Time shown">
-        <button type="button" aria-label="Show less time" title="Show less time (+)" onClick={() => zoom(play, 0.5)}>
+        <button type="button" aria-label="Zoom in" title="Zoom in (+)" onClick={() => zoom(play, 0.5)}>
           +
         </button>
         <output>{duration(play.spanUs.value)}</output>
-        <button type="button" aria-label="Show more time" title="Show more time (−)" onClick={() => zoom(play, 2)}>
+        <button type="button" aria-label="Zoom out" title="Zoom out (−)" onClick={() => zoom(play, 2)}>
           −
         </button>
       </fieldset>
@@ -80,7 +80,7 @@ export function MessageTools({ play, wishes, lacking }: Props) {
 /** To the nearest message of that kind, the last before now first. */
 function seek(play: Play, wish: Wish): void {
   const found = nearest(play.chronicle, wish, play.momentUs.value)
-  if (found === undefined) play.notice.value = { text: 'No message that is still known is like that.', isBad: false }
+  if (found === undefined) play.notice.value = { text: 'No recorded message matches.', isBad: false }
   else play.lookAt(found.atUs + play.spanUs.value * foundPlace)
 }
 
@@ -91,7 +91,7 @@ export function followObject(play: Play, name: string): void {
   const maker = makerOf(play.chronicle, name)
   const chain = maker && chainOf(play.chronicle, maker.id)
   if (chain === undefined) {
-    play.notice.value = { text: `What made ${name} is not known any more`, isBad: false }
+    play.notice.value = { text: `The request that created ${name} is no longer in the recording.`, isBad: false }
     return
   }
   play.select('message', String(chain.chosen.id))
@@ -100,6 +100,6 @@ export function followObject(play: Play, name: string): void {
 
 const FollowObject = ({ play, name }: { readonly play: Play; readonly name: string }) => (
   <button type="button" onClick={() => followObject(play, name)}>
-    Follow what made {name.split('/').at(-1)}
+    Follow the creation of {name.split('/').at(-1)}
   </button>
 )

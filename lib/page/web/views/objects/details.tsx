@@ -44,7 +44,7 @@ export function ObjectDetails({ play, objects, name, us }: DetailsProps) {
       <section class="details">
         {close}
         <h2>{name}</h2>
-        <p class="soft">It is not there yet at {moment(us)}.</p>
+        <p class="soft">This object does not exist yet at {moment(us)}.</p>
       </section>
     )
   const { kind, metadata } = object
@@ -135,7 +135,7 @@ function Actions({ play, name, object, isGone }: ActionsProps) {
               isEditing.value = !isEditing.value
             }}
           >
-            {isGone ? 'Make it again' : 'Edit'}
+            {isGone ? 'Recreate' : 'Edit'}
           </button>
         )}
         {mayAct && !isGone && <Removal remove={() => void play.perform({ action: 'remove', key: name })} />}
@@ -226,7 +226,7 @@ function Traits({ play, objects, object }: { readonly play: Play; readonly objec
     <dl class="traits">
       {owner !== undefined && (
         <>
-          <dt>Belongs to</dt>
+          <dt>Owner</dt>
           <dd>
             <Link play={play} name={owner.key} text={`${owner.object.kind} ${owner.object.metadata.name}`} />
           </dd>
@@ -278,7 +278,7 @@ function Events({ play, objects, object, us }: Omit<DetailsProps, 'name'> & { re
   return (
     <>
       <h3>Events</h3>
-      {events.length === 0 && <p class="soft">None that is still kept.</p>}
+      {events.length === 0 && <p class="soft">No recent events.</p>}
       <ul class="plain lines">
         {events.slice(0, eventsMax).map(({ metadata, type, reason, message, note, count = 1, lastTimestamp, eventTime }) => {
           const sinceUs = agoUs(lastTimestamp ?? eventTime ?? metadata.creationTimestamp, clock, us)
@@ -306,7 +306,7 @@ function History({ play, versions, us }: { readonly play: Play; readonly version
   const changes = useMemo(() => historyOf(versions, us, sinceUs), [versions[0], versions[last], sinceUs])
   return (
     <>
-      <h3>What became of it</h3>
+      <h3>History</h3>
       <ol class="plain lines history">
         {changes.map(({ atUs, revision, what, differences }) => (
           <li key={revision}>
@@ -317,7 +317,7 @@ function History({ play, versions, us }: { readonly play: Play; readonly version
               {what !== 'changed' && what}
               {differences.slice(0, differencesMax).map(({ path, before, after }) => (
                 <span key={path} class="difference">
-                  <code>{path}</code> {before !== '' && <del>{before}</del>} {after === '' ? 'gone' : <ins>{after}</ins>}
+                  <code>{path}</code> {before !== '' && <del>{before}</del>} {after === '' ? 'removed' : <ins>{after}</ins>}
                 </span>
               ))}
               {differences.length > differencesMax && <span class="soft">and {differences.length - differencesMax} more</span>}

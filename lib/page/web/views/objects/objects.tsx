@@ -61,7 +61,7 @@ function ObjectsView({ play }: { readonly play: Play }) {
     <div class="objects">
       <div class={chosen === undefined ? 'objects-parts' : 'objects-parts has-details'}>
         <div class="objects-tools">
-          <fieldset class="choice" aria-label="Ordered by">
+          <fieldset class="choice" aria-label="Group by">
             {groupings.map(({ name, title }) => (
               <button key={name} type="button" aria-pressed={name === grouping.value} onClick={() => order(name)}>
                 {title}
@@ -125,14 +125,14 @@ function Empty({ play, us, objects, wanted }: EmptyProps) {
   const isFirst = isNow && !isSearch && !isNamed && wanted.grouping === 'workloads'
   const where = isNamed ? ` in ${wanted.namespace}` : ''
   const text = isSearch
-    ? `Nothing${where} has all these words.`
-    : `Nothing of this kind is there${where}${isNow ? '' : ` at ${moment(us)}`}.`
+    ? `Nothing${where} matches your search.`
+    : `There are no objects of this kind${where}${isNow ? '' : ` at ${moment(us)}`}.`
   return (
     <>
       {isFirst ? <h2>You have not deployed anything yet</h2> : <p class="soft">{text}</p>}
       {isFirst && (
         <button type="button" class="main" onClick={() => (play.draft.value = examples[0]?.text)}>
-          Begin with an example…
+          Start with an example…
         </button>
       )}
       {isFirst && play.source.kind === 'live' && (
@@ -142,7 +142,7 @@ function Empty({ play, us, objects, wanted }: EmptyProps) {
       )}
       {isHidden && (
         <button type="button" class="link" onClick={() => (namespace.value = scopes.all)}>
-          Other namespaces have some: show all
+          Show matches in all namespaces
         </button>
       )}
     </>
@@ -154,12 +154,12 @@ function sentenceOf(objects: Objects, isWell: boolean): string {
   const { workload, node } = countsOf(objects, namespace.value)
   const parts = Object.entries({ workload, node }).flatMap(([name, { total, bad, waiting }]) => {
     const some = (count: number): string => (total === 1 ? `1 ${name}` : `${count} of ${total} ${name}s`)
-    return [bad > 0 ? `${some(bad)} not as asked for` : '', waiting > 0 ? `${some(waiting)} on the way` : '']
+    return [bad > 0 ? `${some(bad)} unhealthy` : '', waiting > 0 ? `${some(waiting)} in progress` : '']
   })
   const told = parts.filter(part => part !== '').join(', ')
   if (told !== '') return `${told}.`
-  if (workload.total === 0) return 'No workload is here.'
-  return isWell ? 'Everything is as asked for.' : 'No workload or node reports a problem.'
+  if (workload.total === 0) return 'There are no workloads.'
+  return isWell ? 'Everything is healthy.' : 'No workload or node reports a problem.'
 }
 
 interface TreeProps {
@@ -260,7 +260,7 @@ interface LineProps {
 
 /** Said by its form too, not by colour alone. */
 export const marks = { bad: '✕', waiting: '○', good: '●', over: '–' } as const
-export const meanings = { bad: 'not as asked for', waiting: 'on the way', good: 'as asked for', over: 'over' } as const
+export const meanings = { bad: 'unhealthy', waiting: 'in progress', good: 'healthy', over: 'finished' } as const
 
 function Line({ row, index, isAt, isChosen, isNew, choose, fold }: LineProps) {
   const { depth, kind, name, namespace, level, text, reason, partCount, isOpen } = row

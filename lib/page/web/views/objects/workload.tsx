@@ -46,12 +46,16 @@ export function WorkloadActions({ play, name: key, object }: WorkloadProps) {
           </form>
         )}
         {isRestarted && (
-          <button type="button" title="Replaces its pods by a rollout" onClick={() => play.perform({ action: 'restart', key })}>
+          <button type="button" title="Replace its pods with a rollout" onClick={() => play.perform({ action: 'restart', key })}>
             Restart
           </button>
         )}
       </div>
-      {isScaled && owner !== undefined && <p class="soft">Its {owner.kind} may set the number back: scale that instead.</p>}
+      {isScaled && owner !== undefined && (
+        <p class="soft">
+          Its {owner.kind} may undo this change. Scale the {owner.kind} instead.
+        </p>
+      )}
       {updateStrategy?.type === 'OnDelete' && (
         <p class="soft">Its strategy is OnDelete: a restart replaces only the pods that you delete.</p>
       )}

@@ -14,7 +14,7 @@ export function Campaigns({ play }: { readonly play: Play }) {
     (): readonly Campaign[] => campaignsIn(play.chronicle, 0, play.momentUs.value)
   ).value
   const newest = campaigns.at(-1)
-  if (newest === undefined) return <p class="soft">No election before this moment is known.</p>
+  if (newest === undefined) return <p class="soft">No election was recorded before this time.</p>
   const told = campaigns.filter(campaign => !isUnderWay(campaign)).slice(-shownMax)
   // Of rivals it is the winner that one asks for.
   const first = newest.outcome === 'open' ? told.find(one => one === newest) : (told.findLast(one => one.outcome === 'elected') ?? newest)
@@ -24,7 +24,7 @@ export function Campaigns({ play }: { readonly play: Play }) {
       {first !== undefined && <Story play={play} campaign={first} />}
       {others.length > 0 && (
         <details>
-          <summary>{counted(others.length, 'other campaign')}</summary>
+          <summary>{counted(others.length, 'other election')}</summary>
           {others.map(campaign => (
             <Story key={`${campaign.candidate} ${campaign.atUs}`} play={play} campaign={campaign} />
           ))}
@@ -53,12 +53,12 @@ function Story({ play, campaign }: { readonly play: Play; readonly campaign: Cam
           <span class="soft">
             {outcome === 'elected' ? ` after ${duration(tookUs)}` : ''}
             {why === '' ? '' : `: ${why.replace(/^it /, '')}`}
-            {triesBefore > 0 && `, and had asked ${triesBefore === 1 ? 'once' : counted(triesBefore, 'time')} before`}
+            {triesBefore > 0 && ` (attempt ${triesBefore + 1})`}
           </span>
         </h3>
         <time>{moment(atUs)}</time>
         <button type="button" class="link" onClick={watch}>
-          Watch it
+          Replay
         </button>
       </header>
       {rounds.map(round => (
@@ -69,7 +69,7 @@ function Story({ play, campaign }: { readonly play: Play; readonly campaign: Cam
 }
 
 const sentence = (outcome: Campaign['outcome']): string =>
-  outcome === 'elected' ? 'is elected' : outcome === 'failed' ? 'is not elected' : 'stands for leader'
+  outcome === 'elected' ? 'is elected' : outcome === 'failed' ? 'is not elected' : 'is a candidate'
 
 /** First it asks whether there is any use in standing. */
 const questions: Readonly<Record<Round['kind'], string>> = { preVote: 'Would you vote for me?', vote: 'Vote for me.' }
@@ -87,7 +87,7 @@ function RoundLine({ round: { kind, ballots }, isOpen }: { readonly round: Round
   )
 }
 
-const words: Readonly<Record<Ballot['verdict'], string>> = { yes: 'yes', no: 'no', silent: 'no answer' }
+const words: Readonly<Record<Ballot['verdict'], string>> = { yes: 'yes', no: 'no', silent: 'no response' }
 
 function Answer({ ballot: { voter, verdict, why, askedUs, answeredUs }, isOpen }: { readonly ballot: Ballot; readonly isOpen: boolean }) {
   return (

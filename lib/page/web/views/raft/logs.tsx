@@ -22,7 +22,7 @@ export function Logs({ ring: { members, lastIndex } }: { readonly ring: Ring }) 
       {members.map(member => (
         <Log key={member.address} member={member} firstIndex={firstIndex} newestTerm={newestTerm} />
       ))}
-      <p class="soft legend">Each entry shows its term. Up to the mark it is committed: a majority has it.</p>
+      <p class="soft legend">Each entry shows its term. Entries up to the mark are committed: a majority has them.</p>
     </section>
   )
 }
@@ -36,7 +36,7 @@ interface LogProps {
 function Log({ member: { name, state, role, entries: all, logIndex, commitIndex }, firstIndex, newestTerm }: LogProps) {
   const entries = all.filter(({ index }) => index >= firstIndex)
   const lastTerm = all.at(-1)?.term
-  const ofTerm = lastTerm === undefined ? '' : ` of term ${lastTerm}`
+  const ofTerm = lastTerm === undefined ? '' : ` from term ${lastTerm}`
   return (
     <p class={state === 'running' ? role : state}>
       <b>{name}</b>

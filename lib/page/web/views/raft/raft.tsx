@@ -22,7 +22,7 @@ function Raft({ play }: { readonly play: Play }) {
   // While time runs, the sentences of heartbeats would follow each other faster than anybody reads.
   const step = stop === undefined ? stepAt(chronicle, us, stepper.isPlaying ? 'election' : 'message') : undefined
   const act = source.kind === 'playground' ? (action: Action) => void stepper.act(action) : undefined
-  if (ring.members.length === 0 && stop === undefined) return <p class="soft">No store of this cluster is known yet.</p>
+  if (ring.members.length === 0 && stop === undefined) return <p class="soft">No store member has started yet.</p>
   return (
     <div class="raft">
       {stop === undefined && <h2>{ring.headline}</h2>}
@@ -88,18 +88,18 @@ function Steps({ stepper, ring, step, act }: StepsProps) {
   return (
     <section class="raft-steps" aria-label="Steps">
       <p>
-        <button type="button" title="One step back (←)" aria-label="Step back" onClick={() => stepper.step(-1)}>
+        <button type="button" title="Step back (←)" aria-label="Step back" onClick={() => stepper.step(-1)}>
           <Sign path="M4 3v10M13 3 6 8l7 5z" />
         </button>
         <button
           type="button"
-          title="Slow for each message (Space)"
+          title="Play, slowing down for each message (Space)"
           aria-label={isPlaying ? 'Stop' : 'Play'}
           onClick={() => stepper.toggle()}
         >
           <Sign path={isPlaying ? 'M4 3h2v10H4zM10 3h2v10h-2z' : 'M4 2.5 13 8l-9 5.5z'} />
         </button>
-        <button type="button" title="One step on (→)" aria-label="Step forward" onClick={() => stepper.step(1)}>
+        <button type="button" title="Step forward (→)" aria-label="Step forward" onClick={() => stepper.step(1)}>
           <Sign path="M12 3v10M3 3l7 5-7 5z" />
         </button>
         {act !== undefined && (
@@ -128,13 +128,13 @@ function More({ play, unknown }: { readonly play: Play; readonly unknown: string
         <p>Click a message to drop it, or a member to make it time out now.</p>
       ) : (
         <p class="soft">
-          {unknown} Only in <code>kabuki playground</code> can you drop a message, or make a member time out.
+          {unknown} To drop a message or make a member time out, use <code>kabuki playground</code>.
         </p>
       )}
       <Campaigns play={play} />
       {isPlayground && (
         <button type="button" class="link" onClick={beginTourAgain}>
-          Take the tour, in a new run
+          Take the tour in a new run
         </button>
       )}
     </>

@@ -113,12 +113,12 @@ function Seat({ member: { name, state, role, term }, point, left, caption, class
 }
 
 const roleWords: Readonly<Record<RingMember['role'] | 'down' | 'paused', string>> = {
-  leader: 'leads',
+  leader: 'leader',
   candidate: 'candidate',
-  preCandidate: 'has timed out',
-  follower: 'follows',
-  learner: 'learns',
-  recovering: 'reads its disk',
+  preCandidate: 'timed out',
+  follower: 'follower',
+  learner: 'learner',
+  recovering: 'recovering',
   down: 'down',
   paused: 'paused'
 }

@@ -21,13 +21,13 @@ function Scheduling({ play }: { readonly play: Play }) {
   if (pods.length === 0)
     return (
       <p class="soft">
-        There are no pods at {moment(us)}.{play.source.perform !== undefined && ' Apply one, and see here why it goes where it goes.'}
+        There are no pods at {moment(us)}.{play.source.perform !== undefined && ' Apply one to see how the scheduler picks its node.'}
       </p>
     )
   return (
     <div class="scheduling">
       <label>
-        Why is this pod where it is?{' '}
+        Explain the scheduling of{' '}
         <select
           value={chosen}
           onChange={({ currentTarget }) => {
@@ -37,12 +37,12 @@ function Scheduling({ play }: { readonly play: Play }) {
           {!pods.some(({ key }) => key === chosen) && <option value={chosen}>{brief(chosen)}</option>}
           {pods.map(({ key, name, node }) => (
             <option key={key} value={key}>
-              {brief(name)} {node === '' ? 'has no node' : `on ${node}`}
+              {brief(name)} {node === '' ? '(not scheduled)' : `on ${node}`}
             </option>
           ))}
         </select>
       </label>
-      {account === undefined ? <p class="soft">It is not there at {moment(us)}.</p> : <Reasons play={play} account={account} />}
+      {account === undefined ? <p class="soft">This pod does not exist at {moment(us)}.</p> : <Reasons play={play} account={account} />}
     </div>
   )
 }
@@ -61,7 +61,7 @@ function Reasons({ play, account }: { readonly play: Play; readonly account: Acc
             <button type="button" class="link" onClick={() => play.lookAt(boundUs)}>
               {moment(boundUs)}
             </button>
-            . {rows.length > 0 && 'The scheduler’s plugins were asked again here, of the objects as they were then.'}
+            . {rows.length > 0 && 'This table comes from rerunning the scheduler’s plugins on the objects as they were then.'}
           </p>
         )}
       </div>
@@ -115,7 +115,7 @@ function Bill({ candidates, rows }: { readonly candidates: readonly Candidate[];
               <th scope="row">Points</th>
               {candidates.map(({ name, total, isChosen }) => (
                 <td key={name} class={isChosen ? 'winner' : ''}>
-                  {total ?? 'out'}
+                  {total ?? 'filtered out'}
                 </td>
               ))}
             </tr>

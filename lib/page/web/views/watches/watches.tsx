@@ -34,9 +34,9 @@ function WatchesView({ play }: { readonly play: Play }) {
         {watchers.length === 1 ? '1 watch' : `${watchers.length} watches`},{' '}
         {behind === 0 ? (
           servers.length === 0 ? (
-            'nobody is known to be behind.'
+            'none known to be behind.'
           ) : (
-            'all have heard of everything.'
+            'all up to date.'
           )
         ) : (
           <b class={watchers.some(one => isStuck(one, us)) ? 'bad' : ''}>{behind} not up to date.</b>
@@ -45,7 +45,7 @@ function WatchesView({ play }: { readonly play: Play }) {
           The store is at revision <span class="number">{revision}</span>
           {servers.map(server => (
             <span key={server.address}>
-              , {server.address} {server.revision >= revision ? 'too' : `at ${server.revision}`}
+              , {server.address} {server.revision >= revision ? 'is up to date' : `is at ${server.revision}`}
             </span>
           ))}
           .
@@ -67,8 +67,8 @@ function WatchesView({ play }: { readonly play: Play }) {
 
 const whyNone = ({ chronicle }: Play, us: number): string =>
   isUnserved(chronicle, us)
-    ? `Every apiserver is down at ${moment(us)}: nobody is told of anything. Who watched begins anew when one is back.`
-    : `Nobody is known to watch anything at ${moment(us)}.`
+    ? `Every apiserver is down at ${moment(us)}, so no watch is open. Clients will reconnect when an apiserver restarts.`
+    : `No watches were recorded at ${moment(us)}.`
 
 function Kind({ play, watched, us }: { readonly play: Play; readonly watched: Watched; readonly us: number }) {
   const { resource, revision, atUs, watchers } = watched
@@ -109,7 +109,7 @@ function Chip({ play, watcher, us }: { readonly play: Play; readonly watcher: Wa
       <button
         type="button"
         class={isStuck(watcher, us) ? 'behind' : ''}
-        title={`${actor} is told by ${from}${revision === 0 ? '' : `, last of revision ${revision}`}`}
+        title={`${actor} watches through ${from}${revision === 0 ? '' : `, last seen revision ${revision}`}`}
         onClick={() => play.select('actor', isOutside ? from : actor)}
       >
         {actor}
