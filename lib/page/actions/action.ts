@@ -1,7 +1,5 @@
-// Action: what somebody who looks at a cluster may do to it, as plain data: a fault of the catalogue, or a change to its objects. It is the
-// same for a cluster that plays in a tab and for one that runs.
-//
-// The page's route, the list in a link and the record in a trace call an action a deed: those formats were released.
+// An action is a fault or an object change that a user requests, as plain data. The dashboard and the playground share this type. The
+// dashboard's route, playground links and trace records call an action a `deed`, because those formats are released.
 
 import { type Fault, FaultError, sentenceOf as faultSentence, kindNamed, readFault } from '../../faults/index.js'
 import { isObjectActionName, type ObjectAction, replicasMax, textLengthMax } from './object-action.js'

@@ -1,4 +1,4 @@
-// Choices: the faults that have a button at a machine or an actor as it is now, each with its healing and a word on what will happen.
+// Lists the fault and heal buttons for a machine or an actor in its current state, each with a hint about its effect.
 
 import type { Fault } from '../../faults/index.js'
 import { isOwnNodeName } from '../../kubernetes/names/index.js'
@@ -6,7 +6,6 @@ import type { Victim } from './offers.js'
 
 export interface Choice {
   readonly title: string
-  /** What will happen. */
   readonly hint: string
   readonly fault: Fault
   readonly isHarm: boolean
@@ -19,11 +18,10 @@ export interface Subject {
   readonly victim?: Victim
   readonly state: 'running' | 'paused' | 'down'
   readonly leads: boolean
-  /** Of a machine: some of its links are cut or slow. */
+  /** True if some of the machine's links are cut or slow. */
   readonly isHindered: boolean
 }
 
-/** What somebody set beside the buttons. */
 export interface Manner {
   readonly stayDown: boolean
   /** The other end of the link; undefined: all others. */
@@ -75,7 +73,7 @@ export function choicesFor(subject: Subject, manner: Manner): Choice[] {
   return isMachine ? [power, kill, pause, ...linkChoices(subject, manner)] : [kill, pause]
 }
 
-/** Of a node that runs elsewhere. Undefined: it is another kabuki's, and only that one can break it. */
+/** The button for an external node. Undefined if the node belongs to another kabuki process. */
 export function apiLinkChoice({ target, isHindered }: Subject): Choice | undefined {
   if (isOwnNodeName(target)) return undefined
   return isHindered

@@ -1,4 +1,4 @@
-// actions: what somebody who looks at a cluster may do to it.
+// The actions that a user can perform on a cluster from the dashboard or the playground.
 
 export { type Action, isActionName, isFault, readAction, sentenceOf } from './action.js'
 export { apiLinkChoice, type Choice, choicesFor, type Subject } from './choices.js'

@@ -1,4 +1,4 @@
-// Object action: what somebody who looks at a cluster may do to its objects.
+// The actions on API objects: apply, delete, restart and scale.
 
 /** An object is named by where the store keeps it: `deployments/default/web`. */
 export type ObjectAction =

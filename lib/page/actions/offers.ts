@@ -1,4 +1,4 @@
-// Offers: which faults of the catalogue the page offers where.
+// Decides which faults of the catalogue the dashboard offers for each kind of target.
 
 import { catalogue, type FaultKind } from '../../faults/index.js'
 

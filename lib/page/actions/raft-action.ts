@@ -1,4 +1,4 @@
-// Raft action: what only the playground can do to the store, since only there time stands still while a message is under way.
+// Actions on the store's Raft group. Only the playground supports them, because it can pause time while a message is in flight.
 
 export type RaftAction =
   /** Loses one message from the first member to the second: that of this number, or else the first that is under way. */

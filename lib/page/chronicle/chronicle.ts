@@ -1,8 +1,8 @@
-// Chronicle: all that is known of a cluster, and when it was so. Every view asks it for one moment or one span of time.
+// A chronicle holds a cluster's trace records. Every view queries it for one moment or one time range.
 //
-// Guarantee: it takes records in any order and answers as if they had come in the order of time. It holds at most `messagesMax` messages,
-// `eventsMax` of what else happened, and `statesMax` former states; beyond that it forgets the oldest. `sinceUs` says how far back it still
-// knows everything but messages: where those are forgotten, a gap says how many there were.
+// Records may arrive in any order; queries behave as if they had arrived in time order. The chronicle keeps at most `messagesMax` messages,
+// `eventsMax` events and `statesMax` past states, and drops the oldest first. Everything except messages is complete from `sinceUs` on.
+// Dropped messages are replaced by a gap record that counts them.
 
 import type {
   ActionRecord,
@@ -57,7 +57,7 @@ export class Chronicle {
   #network = new Versions<NetworkRecord>()
   #clock = new Versions<ClockRecord>()
   #loads = new Versions<LoadRecord>()
-  /** Of the messages those that were long under way, those by which members of the store elect, and those of watches. */
+  /** Subsets of `messages`: those with a long flight time, election messages and watch messages. */
   #late: MessageRecord[] = []
   #votes: MessageRecord[] = []
   #streams: MessageRecord[] = []
@@ -125,7 +125,6 @@ export class Chronicle {
     this.changes++
   }
 
-  /** Of that number, if it is still known. */
   message(id: number): MessageRecord | undefined {
     return this.#byId.get(id)
   }
@@ -167,7 +166,6 @@ export class Chronicle {
     return this.#actors.at(address, us)
   }
 
-  /** As it was from its first record to its last. */
   actorStates(address: string): readonly ActorRecord[] {
     return this.#actors.of(address)
   }
@@ -251,7 +249,7 @@ export class Chronicle {
     }
   }
 
-  /** Of a cluster so large that its present alone is more than that, it keeps as much again of the past. */
+  /** If the current state alone exceeds the limit, the limit grows to twice that size. */
   #forgetStates(): void {
     this.#forget(Math.ceil(this.sinceUs + (this.untilUs - this.sinceUs) * forgottenShare))
     this.#statesMax = Math.max(statesMax, 2 * sum(this.#versions, ({ things }) => things))

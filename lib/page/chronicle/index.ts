@@ -1,4 +1,4 @@
-// chronicle: what happened in a cluster, and how everything was at any moment of it.
+// Stores what happened in a cluster, and returns its state at any moment.
 
 export { Chronicle, type EventRecord } from './chronicle.js'
 export { objectLine } from './object-line.js'

@@ -1,5 +1,5 @@
-// Object line: what a trace says of an object that was written, cut out of what is stored: to read the object and to write it again would be half of what
-// a page costs whose cluster is busy.
+// Builds an object's trace line directly from its stored text. Parsing and serializing it would double the dashboard's cost on a busy
+// cluster.
 
 import { endOfJsonString, unpacked } from '../../runtime/std/index.js'
 import type { StoreKeyValue } from '../../store/storage/index.js'

@@ -1,4 +1,4 @@
-// Stored objects: the objects of the API, read from what the store tells of its keys.
+// Decodes API objects from the store's key-value events.
 
 import { unpacked } from '../../runtime/std/index.js'
 import type { MessageRecord, ObjectRecord, TracedObject } from '../../runtime/trace/index.js'
@@ -54,7 +54,6 @@ export function objectsTold(atUs: number, body: unknown, known: Map<string, numb
 
 const knownMax = 100_000
 
-/** What names an object that is there. */
 type Reference = Pick<TracedObject, 'apiVersion' | 'kind' | 'metadata'>
 
 /** Hears what stores tell apiservers, and tells of the objects in it. */
@@ -79,7 +78,6 @@ export class ObjectTeller {
     }
   }
 
-  /** Of the object that the store keeps there, if it is still there. */
   referenceOf(key: string): Reference | undefined {
     return this.#references.get(key)
   }

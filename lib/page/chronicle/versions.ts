@@ -1,4 +1,4 @@
-// Versions: what things were, and when: for each of them its states in the order of time, each true until the next.
+// A map from keys to their versions in time order. Each version is valid until the next one.
 
 import { firstPlace } from '../../runtime/std/index.js'
 
@@ -8,12 +8,12 @@ interface Timed {
 
 export class Versions<T extends Timed> {
   readonly #all = new Map<string, T[]>()
-  /** Of those, by what their keys begin with, whatever somebody has asked for: `pods/`. Nobody looks through all events for a few nodes. */
+  /** An index by key prefix, such as `pods/`, built on demand. It avoids scanning all Events to find a few nodes. */
   readonly #groups = new Map<string, Map<string, T[]>>()
   #lastUs = Number.NEGATIVE_INFINITY
   #size = 0
 
-  /** Of all things together. */
+  /** The number of versions across all keys. */
   get size(): number {
     return this.#size
   }

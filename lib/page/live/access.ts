@@ -1,8 +1,7 @@
-// Access: who may ask the page's server for what.
+// Access control for the dashboard's server.
 //
-// The token is the first part of the path. So there is no cookie, and a page of somebody else's can neither send it nor find it out. Whoever does not
-// know it hears 401 and nothing else. With it, a request is refused that was made for another host (a foreign name that leads to this machine: DNS
-// rebinding) or by another origin.
+// The token is the first path segment. There is no cookie, so another site can neither send the token nor learn it. A request without the
+// token gets an empty 401. A request with it is still rejected if it names a foreign host (DNS rebinding) or comes from another origin.
 
 import type { HttpRequest, HttpResponse } from '../../io/http/index.js'
 
@@ -32,7 +31,6 @@ const guards: Readonly<Record<string, string>> = {
 
 export const headsOf = (type: string): Readonly<Record<string, string>> => ({ ...guards, 'content-type': type })
 
-/** A sentence to whoever asked. */
 export const sentence = (status: number, text: string, more: Readonly<Record<string, string>> = {}): Reply => ({
   status,
   headers: { ...headsOf('text/plain; charset=utf-8'), ...more },

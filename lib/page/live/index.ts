@@ -1,4 +1,4 @@
-// live: the page of a running cluster: who may see it, what it is told, what it may do.
+// The server side of a running cluster's dashboard: access control, the event stream and actions.
 
 export { bodyBytesMax, PageServer } from './page-server.js'
 export type { ApiPlace } from './pod-streams.js'

@@ -1,13 +1,11 @@
-// Object feed: every object of a cluster, how it became so, and what it becomes, from the store itself: of all kinds, and while no apiserver runs.
+// Feeds the dashboard with all API objects and their changes. It reads the store directly, so it works while no apiserver runs.
 //
-// Guarantee: each revision of an object is told once, in order, whatever becomes of the member that tells it. Where the store has compacted what it
-// had not told yet, or the feed has fallen far behind, the present state follows, with what was deleted meanwhile.
+// Each revision of an object is reported once and in order, even if a store member fails. If unreported revisions were compacted or the
+// feed falls far behind, it reports the current state instead, including deletions.
 //
-// It starts at the present. Earlier Events and earlier versions of objects are most of a busy cluster's data, and come afterwards.
-//
-// What a Secret holds is not told: pictures and saved traces are passed on.
-//
-// What happened before somebody looked has no time of its own: an object says itself, to the second, when it was last written.
+// The feed starts at the present and loads older Events and object versions afterwards, because they are most of a busy cluster's data.
+// Those older versions are dated by the object's own timestamps, to the second. The values of Secrets are left out, because users share
+// screenshots and traces.
 
 import type { StoreClient } from '../../kubernetes/apiserver/index.js'
 import { parseTime } from '../../kubernetes/object/index.js'
@@ -42,7 +40,7 @@ const allButEvents = [
 ]
 /** Not only objects: so every revision shows itself, and a member that is behind shows by its silence. */
 const everyKey = { key: '\0', end: '\0' }
-const revisionsMax = 4096 // Of what was before.
+const revisionsMax = 4096 // How far back the past is loaded.
 const earlierBytesMax = 16 << 20
 const behindMsMax = 10_000 // Then it skips to the present.
 const checkMs = 500
@@ -54,7 +52,6 @@ const watchWindow = 1024
 const restMs = 100 // Nobody sees more than ten pictures a second of what happens; a sentence a tenth of a second later is no worse.
 const decoder = new TextDecoder()
 
-/** What names an object that is there. */
 export interface Named {
   readonly apiVersion: string
   readonly kind: string
@@ -108,7 +105,6 @@ export class ObjectFeed {
     return { apiVersion, kind, metadata: namespace === undefined ? { name } : { name, namespace } }
   }
 
-  /** For ever. */
   *follow(): Flow<void> {
     for (;;) {
       while (!(yield* this.#load())) yield* sleep('real', reopenDelayMs)

@@ -1,6 +1,6 @@
-// Page server: the page of a running cluster over HTTP: its files, what happens as a stream, and what somebody does to the cluster.
+// The dashboard's HTTP server. It serves the static files, streams events and performs the user's actions.
 //
-// Guarantee: a browser that does not read slows nobody; one that reads slowly is sent fewer messages, and every state.
+// A browser that stops reading slows down nobody else. A slow browser gets fewer messages, but every state change.
 
 import { type ControlCall, controlPort } from '../../io/control/index.js'
 import { type HttpOwner, type HttpRequest, httpPort } from '../../io/http/index.js'
@@ -26,7 +26,7 @@ export interface PageOptions {
   readonly api?: ApiPlace
 }
 
-/** Of what somebody sends: the text of `apply`, with every character escaped. */
+/** Large enough for the text of `apply` with every character escaped. */
 export const bodyBytesMax = 2 << 20
 const passedBytesMax = 768 << 10 // The control socket takes 1 MiB.
 const tellingsMax = 16

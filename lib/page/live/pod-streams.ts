@@ -1,7 +1,7 @@
-// Pod streams: a container's log and a shell in it, for a browser. Both are requests to the API server, as kubectl makes them, which the http port
-// relays: no byte passes the actor, a browser that does not read holds up only its own stream, and one that leaves ends it.
+// Gives a browser a container's log and shell. The HTTP port relays both to the API server, with the same requests that kubectl makes. No
+// data passes through the actor, a slow browser blocks only its own stream, and the stream ends when the browser disconnects.
 //
-// Guarantee: a browser chooses the container and nothing else. The path, the command and the credentials are made here.
+// The browser chooses only the container. The path, the command and the credentials are set here.
 
 import { type HttpRelay, type HttpRequest, httpPort } from '../../io/http/index.js'
 import { ask, type Flow } from '../../runtime/actor/index.js'
@@ -13,7 +13,7 @@ export type ApiPlace = Pick<HttpRelay, 'address' | 'port' | 'trust'>
 
 export type PodRoute = 'logs' | 'terminal'
 
-/** Of each route. */
+/** The limit applies to each route separately. */
 export const podStreamsMax = 16
 const tailLinesMax = 10_000
 const answerTimeoutMs = 30_000

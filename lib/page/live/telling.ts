@@ -1,9 +1,9 @@
-// Telling: one answer that goes on for as long as somebody listens: what is known of the cluster, then what comes.
+// One streaming response: the cluster's recorded history, followed by live records until the client disconnects.
 //
-// At the pace of whoever reads it: the next piece is sent when the last one was taken. Who has fallen behind is told every state and, instead of the
-// messages, how many there were. Who was interrupted goes on after the last mark that arrived, if that is still known.
+// The next piece is sent only after the client has read the last one. A client that falls behind gets every state change, but only a count
+// of the messages. A client that reconnects resumes after its last mark, if the history still has it.
 //
-// A reader can start with a snapshot of the present, and fetch the past in a second request. Each mark says how current the stream is.
+// A client can also start with a snapshot of the present and fetch the past in a second request. Each mark says how current the stream is.
 
 import { httpPort } from '../../io/http/index.js'
 import { ask, type Flow, type Outcome, sleep } from '../../runtime/actor/index.js'
@@ -21,8 +21,8 @@ export type Extent =
   | { readonly forMs: number }
 
 export type Wish = Extent & {
-  readonly id: number // Of the request.
-  readonly name: string // Of whoever tells: marks of others are not understood.
+  readonly id: number // The HTTP request's id.
+  readonly name: string // Identifies this server instance. Marks from other instances are not valid.
   readonly title: string
 }
 

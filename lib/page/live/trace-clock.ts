@@ -1,5 +1,5 @@
-// Trace clock: the time of the trace, in the thread that writes down what others tell. It goes by the records: a clock record says what the cluster's
-// clock showed at a moment of the trace, and every thread can read that clock.
+// Computes the current trace time in the dashboard's thread. Clock records map trace time to the cluster's clock, which every thread can
+// read.
 
 import type { ClockRecord, TraceRecord } from '../../runtime/trace/index.js'
 

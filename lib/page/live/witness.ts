@@ -1,8 +1,7 @@
-// Witness: whoever writes down what happens in a running cluster: what its threads remember, and what its store says of objects.
+// Records a running cluster's history from its threads' trace buffers and from the objects in its store.
 //
-// It reads on its own account and as fast as it can: no thread waits for it. What it cannot keep up with it leaves out and says so.
-//
-// Of its own messages it tells only what it asks of the API. The others would fill the picture, and hold the token of the page.
+// No thread waits for it. If it cannot keep up, it skips records and reports the gap. It records its own messages only if they go to or
+// come from the API, because the rest would clutter the diagram and contain the dashboard's token.
 
 import { tracePort } from '../../io/trace/index.js'
 import type { ServerProtocol, StoreClient } from '../../kubernetes/apiserver/index.js'
@@ -18,7 +17,7 @@ export type WitnessContext = Pick<Context<never, 'look'>, 'nowMs' | 'clusterMs' 
 
 const lookMs = 150
 const lookUnwatchedMs = 1_000
-const recordsMax = 10_000 // Of one look, but for the first: beyond that the threads' own memory forgets.
+const recordsMax = 10_000 // Per poll, except the first. Any excess stays in the threads' buffers, which may drop it.
 const traceTimeoutMs = 5_000
 const watchesTimeoutMs = 5_000
 /** Whoever reads the threads' memory reads far less on average, but now and then a whole piece of what many said at once. */
@@ -65,7 +64,6 @@ export class Witness {
     })
   }
 
-  /** The object at that key, if there is one. */
   named(key: string): Flow<Named | undefined> {
     return this.#feed.named(key)
   }

@@ -1,6 +1,7 @@
-// Apply: objects that somebody wrote as YAML or JSON, applied one after the other as `kubectl apply --server-side` does; and deleted again.
+// Applies YAML or JSON objects in order, like `kubectl apply --server-side`, and deletes objects.
 //
-// Guarantee: nothing is applied of a text that cannot be read. What the API refuses ends it; the answer says what was applied before.
+// If the text cannot be parsed, nothing is applied. The first object that the API rejects stops the rest, and the result lists what was
+// applied.
 
 import { type ApiClient, isNotFound, type Resource } from '../../kubernetes/client/index.js'
 import { isManifest, objectsIn, readDocuments } from '../../kubernetes/yaml/index.js'
@@ -12,7 +13,6 @@ export interface Answer {
   readonly text: string
 }
 
-/** Enough of an object to find it. */
 export interface Reference {
   readonly apiVersion: string
   readonly kind: string

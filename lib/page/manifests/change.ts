@@ -1,4 +1,4 @@
-// Change: an action on objects, as the requests that kubectl makes for it.
+// Performs an object action with the same requests that kubectl would make.
 
 import type { ApiClient } from '../../kubernetes/client/index.js'
 import { type ApiObject, formatTime } from '../../kubernetes/object/index.js'

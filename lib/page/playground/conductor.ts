@@ -1,7 +1,7 @@
-// Conductor: has a playground play at a pace, frame by frame, and tells of it in batches.
+// Advances a playground frame by frame at a given speed, and reports its records in batches.
 //
-// Guarantee: no more than `untakenMax` batches of bounded length are under way: whoever listens slowly has a slower cluster, and no flood.
-// It knows no clock: who calls `advance` says how much time has passed, and when it has taken long enough.
+// At most `untakenMax` batches of bounded size are outstanding, so a slow listener slows the cluster down instead of being flooded. The
+// conductor has no clock: the caller of `advance` says how much time has passed and when to stop.
 
 import type { FaultList } from '../../faults/index.js'
 import type { Pending } from '../../runtime/sim/index.js'
@@ -69,7 +69,7 @@ export class Conductor {
   #knownUs = -1
   /** It plays up to there at once, though time stands still. */
   #aheadUs = 0
-  /** Of the newest record. A turn takes time, so that may be a little later than now. */
+  /** The time of the newest record. A turn takes time, so this may be slightly after now. */
   #recordedUs = 0
   #toldUs = 0
   #speed = -1 // As it was last told.
@@ -88,7 +88,7 @@ export class Conductor {
     return this.#playground.nowUs
   }
 
-  /** Of the run so far: equal runs have equal ones. */
+  /** The trace hash so far. Identical runs have identical hashes. */
   get hash(): string {
     return this.#playground.hash
   }
@@ -97,7 +97,6 @@ export class Conductor {
     return this.#playground.listFaults?.() ?? { faults: [], ended: [] }
   }
 
-  /** The audience has taken a batch in. */
   taken(): void {
     this.#untaken = Math.max(0, this.#untaken - 1)
   }

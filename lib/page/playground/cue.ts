@@ -1,11 +1,10 @@
-// Cue: when something is to happen: at a time, or as soon as a message is handled, or an event noted, that has all of these words. What is named by
-// words is found whatever shifts a run; a time is found sooner.
+// A cue says when something should happen: at a given time, or at the first message or event that contains all of the given words. A cue
+// made of words still works when the run's timing shifts. A cue made of a time is faster to reach.
 
 import { hasWords, type TraceRecord, wordsOf } from '../../runtime/trace/index.js'
 
 export type Cue = { readonly atUs: number } | { readonly words: string }
 
-/** One that waits for words. */
 export class Prompter {
   readonly words: string
   /** After that nobody waits any longer. */

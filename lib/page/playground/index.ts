@@ -1,4 +1,4 @@
-// playground: a whole cluster under virtual time that somebody plays with; a run of it as a link.
+// The playground: an interactive cluster in virtual time, and links that reproduce its runs.
 
 export type { Answer } from '../manifests/index.js'
 export { type Audience, Conductor, type Frame, type Piece } from './conductor.js'

@@ -1,10 +1,11 @@
-// Link format: a run as what stands behind the `#` of an address, short enough to be sent and read:
+// Encodes a run as a URL fragment that is short enough to share and read:
 //
 //   seed=7&deeds=2500:kill:control-0:power,9000:cut:worker-2&at=9020.5&span=40&view=messages
 //   seed=7&deeds=2500:lose:worker-1:share=0.5:for=10s
 //   sim=kubernetes:7&faults=none
 //
-// Times are milliseconds of virtual time, or words of what happens then (`at=status+409`, see `cue.ts`): what the page writes are times. Whoever opens it sees the same; a damaged link, or one of a later kabuki, is refused with a sentence.
+// A time is in virtual milliseconds, or is a set of words to wait for (`at=status+409`, see `cue.ts`). The playground writes milliseconds.
+// A link shows the same run to everyone. An invalid link, or one from a newer version, is rejected with an explanation.
 
 import { percentDecoded } from '../../runtime/std/index.js'
 import type { Action } from '../actions/index.js'

@@ -1,7 +1,5 @@
-// Link: a run with its actions, as link-format.ts writes it. An action is its targets, then its options as the command's flags have them
-// (`for=10s`).
-//
-// The first links had their own words for a few options, and they stay: `kill:A:power:down`, `slow:A:200:B`, and `heal` for everything.
+// Converts actions to and from the words of a link (see link-format.ts): first the targets, then options named like the command's flags
+// (`for=10s`). A few released short forms are also supported: `kill:A:power:down`, `slow:A:200:B`, and a bare `heal` for all faults.
 
 import { camelCase, formatOption, kindNamed, kindOf, optionsOf } from '../../faults/index.js'
 import { type Action, isActionName, isFault, isRaftAction, readAction } from '../actions/index.js'

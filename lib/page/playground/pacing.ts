@@ -1,11 +1,10 @@
-// Pacing: how fast time goes by itself: elections are over in milliseconds, so they are shown in slow motion: the first, and those that
-// somebody causes. Whoever chooses a pace has it.
+// Chooses the playground's speed until the user picks one. An election takes only milliseconds, so the first election and those that the
+// user causes are shown in slow motion.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 
-/** The time between two pictures. */
 export const frameMs = 16
 
 /** Between two store members being up and one of them leading lie four milliseconds. */
@@ -13,7 +12,6 @@ const firstElection = 0.001
 const laterElection = 0.002
 /** While the components come up. */
 const start = 0.005
-/** What one then has. */
 const usual = 0.05
 const slowMax = 0.25 // Who goes faster does not want to look closely.
 const shownAfterUs = 1500 // How long one sees who leads before time is faster again.

@@ -1,4 +1,4 @@
-// Playground: a whole cluster under virtual time that somebody plays with, from a seed.
+// An interactive cluster in virtual time, started from a seed.
 
 import type { FaultList } from '../../faults/index.js'
 import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'
@@ -14,7 +14,6 @@ export interface PlaygroundOptions extends ScriptOptions {
   readonly cast: SimulatedCast
 }
 
-/** For a conductor. */
 export const playgroundsOf = (cast: SimulatedCast) => (options: ScriptOptions) => new Playground({ ...options, cast })
 
 export class Playground extends ScriptedWorld {

@@ -1,6 +1,6 @@
-// Raft hand: reaches into the store of a playground. It drops a message that is under way, or ends a member's election timeout.
+// Performs Raft actions in a playground: it drops a message in flight, or expires a member's election timeout.
 //
-// Guarantee: what is refused changes nothing of the run. Members that are to time out together do so before either hears of the other.
+// A rejected action does not affect the run. Members that are told to time out together do so before either hears from the other.
 
 import type { SimulatedCluster } from '../../faults/sim/index.js'
 import type { Envelope } from '../../runtime/actor/index.js'

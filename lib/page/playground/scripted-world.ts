@@ -1,7 +1,7 @@
-// Scripted world: a simulated world that somebody plays with, from a seed: a cluster, or a user's system.
+// The base class for an interactive simulation, either of a cluster or of a user's system.
 //
-// Guarantee: the same seed and the same actions at the same moments give the same records, on every machine. So going back in time is playing
-// again from the beginning: what is in `script` happens by itself when its moment comes.
+// The same seed and the same actions at the same times produce the same records on every machine. Rewinding therefore replays the run from
+// the start, and performs each action in `script` when its time comes.
 
 import type { FaultList } from '../../faults/index.js'
 import type { Pending, World } from '../../runtime/sim/index.js'
@@ -16,7 +16,6 @@ export interface DoneAction {
   readonly deed: Action
 }
 
-/** What is to be done, and when. */
 export type PlannedAction = Cue & { readonly deed: Action }
 
 export interface ScriptOptions {
@@ -46,10 +45,9 @@ export abstract class ScriptedWorld {
     this.#script = options.script ?? []
   }
 
-  /** Does it to the world, now. */
   protected abstract act(action: Action): Pending<Answer>
 
-  /** Of a world whose page lists them. Asking changes nothing of the run. */
+  /** Present if the dashboard lists this world's faults. Calling it does not affect the run. */
   listFaults?(): FaultList
 
   /** For the world's onlooker. */
@@ -62,7 +60,6 @@ export abstract class ScriptedWorld {
     return this.world.timeline.nowUs
   }
 
-  /** Equal runs have equal ones. */
   get hash(): string {
     return this.world.trace.hash
   }

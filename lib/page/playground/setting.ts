@@ -1,4 +1,4 @@
-// Setting: the cluster that a playground has, and the seed that everybody sees first.
+// The playground's cluster configuration and default seed.
 
 export const seedDefault = 7
 

@@ -1,7 +1,7 @@
-// System playground: a user's system under virtual time that somebody plays with, judged as it plays.
+// An interactive simulation of a user's system, which checks the invariants as it runs.
 //
-// Guarantee: with the seed and the deeds of a run of `kabuki sim FILE` it is that run. Its first failure is told as a verdict, with the time at
-// which it happened.
+// Given the seed and the faults of a `kabuki sim FILE` run, it reproduces that run. The first failure is recorded as a verdict with its
+// time.
 
 import { SimulatedCluster } from '../../faults/sim/index.js'
 import type { Pending, World } from '../../runtime/sim/index.js'

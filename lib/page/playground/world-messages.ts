@@ -1,4 +1,4 @@
-// World messages: what the page and the worker in which a cluster plays tell each other.
+// The messages between the page and the workers that run simulations.
 
 import type { FaultList } from '../../faults/index.js'
 import type { GivenExperiment, Progress } from '../../proof/experiment/index.js'
@@ -31,7 +31,6 @@ export type FromWorld =
   | { readonly type: 'faults'; readonly list: FaultList; readonly nowMs: number }
   /** Each second, from a worker that runs a user's code. */
   | { readonly type: 'alive' }
-  /** It cannot go on. */
   | { readonly type: 'failed'; readonly reason: string }
   /** A run of `kabuki sim` is over. */
   | { readonly type: 'over'; readonly hash: string; readonly text: string }

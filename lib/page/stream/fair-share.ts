@@ -1,7 +1,7 @@
-// Fair share: which messages are kept when there are too many.
+// Chooses which messages to keep when there are too many.
 //
-// Messages belong together that came of each other: a request, what it caused, its answers. Such a family is kept whole or not at all, but for
-// the last one that has room. Sorts of families are taken round-robin, so that a thousand heartbeats hide no election.
+// A family is a request with everything that it caused. A family is kept or dropped as a whole, except for the last one, which may be cut
+// short. The kinds of families take turns, so that a thousand heartbeats cannot hide an election.
 
 import { addTo } from '../../runtime/std/index.js'
 import type { MessageRecord } from '../../runtime/trace/index.js'

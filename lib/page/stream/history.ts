@@ -1,7 +1,7 @@
-// History: the last minutes of a cluster, for everybody who looks at it, now or in a minute.
+// Buffers the last minutes of a cluster's records in batches, for current and future viewers.
 //
-// It comes in batches. Of what is older than the oldest of them the present state is kept: `base`, then all batches, says how everything is and was.
-// Guarantee: what has a state is never left out. Messages may be: a gap says how many were.
+// Older batches are folded into `base`, so `base` followed by all batches gives the full state and the recent past. State is never dropped.
+// Messages may be dropped, and a gap record counts them.
 
 import { type MessageRecord, messagesText, type ObjectRecord, type TraceRecord, traceLine } from '../../runtime/trace/index.js'
 import { fairShare } from './fair-share.js'
@@ -47,7 +47,6 @@ interface Batch extends Span {
   readonly length: number
 }
 
-/** Some batches as text. */
 export interface Piece {
   readonly text: string
   /** The number of the batch after it. */

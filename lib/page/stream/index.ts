@@ -1,4 +1,4 @@
-// stream: what a running cluster sends to the browsers that look at it, and what they make of it.
+// The stream of records from a running cluster to its dashboards: the server's buffer and the client's reader.
 
 export { fairShare } from './fair-share.js'
 export { History, type ObjectText, saysWarning } from './history.js'

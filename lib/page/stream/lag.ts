@@ -1,6 +1,6 @@
-// Lag: how far the reader of a stream is behind the cluster, whether the server, the connection or the reader itself is slow.
+// Measures how far a stream's reader is behind the cluster, whether the server, the connection or the reader is slow.
 //
-// The two clocks need not agree: the mark that arrived fastest relates them.
+// The two clocks need not agree, because their offset is estimated from the mark that arrived fastest.
 
 import type { MarkTimes } from './stream-reader.js'
 

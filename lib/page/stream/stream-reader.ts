@@ -1,7 +1,6 @@
-// Stream reader: what a browser makes of the stream of a running cluster.
+// Parses the stream of a running cluster, which is a trace with marks in it.
 //
-// A stream is a trace with marks in it. What stands before a mark is taken whole or not at all: whoever was interrupted asks for what comes after the
-// last mark, and has everything once.
+// The records before a mark are delivered together or not at all. A client that resumes after its last mark gets each record exactly once.
 
 import { type TraceHead, TraceReader, type TraceRecord } from '../../runtime/trace/index.js'
 
@@ -35,7 +34,7 @@ export interface Whole extends MarkTimes {
   readonly isAnew: boolean
 }
 
-/** Of one connection. */
+/** Use one reader per connection. */
 export class StreamReader {
   readonly #trace = new TraceReader()
   #rest = ''

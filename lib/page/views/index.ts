@@ -1,4 +1,4 @@
-// views: what the page says of a chronicle: pure, so that a table can test it. How it is drawn stands in `web`.
+// The models behind the dashboard's views, as pure functions of a chronicle. The code that draws them is in `web`.
 
 export type { Problem } from '../../kubernetes/health/index.js'
 export { Aftermath, type FaultAccount, isSettled } from './faults/aftermath.js'

@@ -1,11 +1,11 @@
-// Leaders: which actor leads its kind, and which only believes that it does: one that was paused or cut off does not know of its successor yet.
+// Finds the leader of each component, and stale leaders that were paused or cut off and do not know yet that they were replaced.
 
 import type { ActorRecord } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 
 export type Leading = 'leads' | 'believes' | 'no'
 
-/** Of the components that lead by a lease, where that lease is kept. */
+/** The lease key of each component that uses leader election. */
 const leases: Readonly<Record<string, string>> = {
   'controller-manager': 'leases/kube-system/kube-controller-manager',
   scheduler: 'leases/kube-system/kube-scheduler'

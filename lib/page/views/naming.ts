@@ -1,4 +1,4 @@
-// Naming: how the views write times and names, all alike.
+// Formats times and names the same way in all views.
 
 const second = 1_000_000
 
@@ -40,7 +40,7 @@ const short = (value: number): string => value.toFixed(1).replace('.0', '')
 
 export const machineOf = (address: string): string => address.slice(0, Math.max(0, address.indexOf('/')))
 
-/** Of an actor's address what comes behind its machine; of a port's, the port too: `apiserver:http`. */
+/** The part of an address after the machine, including any port: `apiserver:http`. */
 export const actorIn = (address: string): string => address.slice(address.indexOf('/') + 1)
 
 /** `control-2's store`: an actor in a sentence. A machine is its name. */

@@ -1,4 +1,4 @@
-// Short names: `scheduler` for `control-0/scheduler`, where no other machine has one.
+// Shortens `control-0/scheduler` to `scheduler` if no other machine has one.
 
 import type { Chronicle } from '../chronicle/index.js'
 import { actorIn } from './naming.js'
@@ -14,7 +14,6 @@ export const isOfPage = ({ from, to }: { readonly from: string; readonly to: str
 
 export type ShortName = (address: string) => string
 
-/** As of that moment. */
 export function shortNames(chronicle: Chronicle, us: number): ShortName {
   const counts = new Map<string, number>()
   for (const { address } of chronicle.actorsAt(us)) counts.set(actorIn(address), (counts.get(actorIn(address)) ?? 0) + 1)

@@ -1,4 +1,4 @@
-// Stage: the machines of a cluster at one moment: who runs there and who leads, what is down, cut off, paused or slow, and the pods on each node.
+// The model of the machine list at one moment: each machine's components, leaders, faults and pods.
 
 import { healthOf } from '../../kubernetes/health/index.js'
 import { addTo } from '../../runtime/std/index.js'

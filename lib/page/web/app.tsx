@@ -1,4 +1,4 @@
-// App: what stands where on the page: the stage at the side, one view of several, and below them time with what happened in it.
+// The dashboard's layout: the machine list at the side, the selected view, and the timeline and event list below.
 
 import { useEffect, useRef } from 'preact/hooks'
 import { Consoles } from './console/consoles.js'

@@ -1,6 +1,6 @@
-// Backfill: the past of a running cluster, built aside while the dashboard already shows the present.
+// Loads a running cluster's past in the background while the dashboard already shows the present.
 //
-// A story needs its records in order. So the live records wait here until the past is complete, and then the result replaces what is shown.
+// A story needs its records in order, so live records are buffered here until the past is complete. The result then replaces what is shown.
 
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { Chronicle } from '../chronicle/index.js'

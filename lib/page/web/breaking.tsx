@@ -1,4 +1,4 @@
-// Breaking: the buttons that break a machine or an actor, and those that heal it. A file has none.
+// The buttons that inject faults into a machine or an actor, and heal them. A trace file has none.
 
 import { useState } from 'preact/hooks'
 import type { ActorRecord } from '../../runtime/trace/index.js'

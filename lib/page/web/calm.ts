@@ -1,4 +1,4 @@
-// Calm: something worked out of what changes all the time, which costs too much to do it at every frame: it takes a tenth of the time at most.
+// Throttles a derived value that is too expensive to compute on every frame, so that it takes about a tenth of the time at most.
 
 import { effect, type ReadonlySignal, type Signal, signal, untracked } from '@preact/signals'
 import { useEffect, useMemo } from 'preact/hooks'

@@ -1,4 +1,4 @@
-// Clock: how the page writes a moment. Of a cluster that runs or ran it is the time of day where the page is; else the time since the beginning.
+// Formats a moment: as the local time of day for a real cluster, and as the time since the start for a simulation.
 
 import { signal } from '@preact/signals'
 import type { TraceHead } from '../../runtime/trace/index.js'

@@ -1,4 +1,4 @@
-// Crowd: many nodes, each a small square that fills with pods. Those that have something to say stand below as cards.
+// Draws a large cluster's nodes as small squares that fill up with pods. Nodes with problems also get a card below.
 
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -14,7 +14,7 @@ const failedHeight = 2 // A line above it: one pod of many would not be seen.
 const cellOf = (count: number): number => (count > 500 ? 9 : count > 150 ? 12 : 18)
 const headroom = 1.3 // A full node looks like one that is almost full.
 
-/** Of so many only those that are chosen or in trouble have a card. */
+/** In a large cluster, only the selected nodes and those with problems get a card. */
 export function remarkable(workers: readonly Machine[], chosen: string | undefined): Machine[] {
   const first = workers.filter(({ name, parts }) => name === chosen || parts.some(({ address }) => address === chosen))
   return [...new Set([...first, ...workers.filter(isRemarkable)])].slice(0, cardsMax)

@@ -1,4 +1,4 @@
-// Editor: objects of one's own, as YAML or JSON, and what became of them.
+// The panel in which the user applies objects as YAML or JSON and sees the result.
 
 import { useState } from 'preact/hooks'
 import { textLengthMax } from '../actions/index.js'

@@ -1,4 +1,4 @@
-// Examples: objects to begin with.
+// The example manifests that the editor offers.
 
 export const examples: readonly { readonly title: string; readonly text: string }[] = [
   {

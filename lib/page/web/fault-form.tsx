@@ -1,5 +1,5 @@
-// Fault form: every fault of the catalogue that can hit this machine, pod or apiserver, with its options as the command takes them.
-// It is folded until somebody wants it. The view of faults has the same form, with fields for the targets.
+// A collapsible form for every fault that can hit the selected machine, pod or apiserver, with the same options as the command. The Faults
+// view uses the same form, with extra fields for the targets.
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
@@ -13,7 +13,7 @@ export interface FaultFormProps {
   readonly victim: Victim
   /** Absent: the faults take none. */
   readonly target?: string | undefined
-  /** Of a link; absent: all others. */
+  /** The other end of the link. If absent, all other machines. */
   readonly other?: string | undefined
 }
 

@@ -1,4 +1,4 @@
-// File source: a trace that was saved. It is read whole before anything is shown: of a damaged one nothing is.
+// A source that reads a saved trace. The whole file is parsed first, so a damaged file shows nothing.
 
 import { TraceReader, type TraceRecord } from '../../runtime/trace/index.js'
 import { isOwn } from '../views/index.js'

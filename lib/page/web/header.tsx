@@ -1,4 +1,4 @@
-// Header: which cluster this is, the moment looked at, and how fast it moves.
+// The header: the cluster's name, the displayed time and the speed controls.
 
 import { moment } from './clock.js'
 import type { Play } from './play.js'

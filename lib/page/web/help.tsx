@@ -1,4 +1,4 @@
-// Help: what the colours and signs of the page mean, and its keys.
+// The help panel: a legend of colours and symbols, and the keyboard shortcuts.
 
 import { keysFor } from './keyboard.js'
 import type { Play } from './play.js'

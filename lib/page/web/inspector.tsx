@@ -1,4 +1,4 @@
-// Inspector: what the chosen machine or actor is and knows at the moment looked at, and the buttons that break and heal it.
+// The side panel for the selected machine or actor: its state at the displayed time, and its fault buttons.
 
 import type { ComponentChildren } from 'preact'
 import {
@@ -71,7 +71,6 @@ function AboutMachine({ play, name }: { readonly play: Play; readonly name: stri
   )
 }
 
-/** What can be done to a machine of this cluster, and who runs there. */
 function Own({ play, machine }: { readonly play: Play; readonly machine: Machine }) {
   return (
     <>

@@ -1,4 +1,4 @@
-// Keyboard: what keys do wherever nobody writes, and nothing closer to the focus wants them.
+// The global keyboard shortcuts. They do not apply while the user is typing or when the focused element handles the key.
 
 import type { Play } from './play.js'
 import { viewsOf } from './views/index.js'

@@ -1,7 +1,7 @@
-// Live source: a cluster that runs, as its dashboard tells of it. It shows the present first, and then loads the past.
+// A source that streams from a running cluster. It shows the present first, and then loads the past.
 //
-// It comes back by itself after whatever interrupted it, and goes on where it stood. A tab that nobody sees lets go of its connection: browsers have
-// few to one server, and a cluster that nobody looks at tells less.
+// After an interruption it reconnects and resumes where it stopped. A hidden tab closes its connection, because browsers allow only a few
+// connections per server and a cluster without viewers records less.
 
 import { TraceError } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'

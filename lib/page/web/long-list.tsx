@@ -1,4 +1,4 @@
-// Long list: a tree whose lines stand below each other: of ten thousand only those that are seen are drawn. All have one height.
+// A virtualized tree list that renders only the visible rows. All rows have the same height.
 
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'

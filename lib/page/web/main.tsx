@@ -1,4 +1,4 @@
-// The page: opens the source that its address names, and shows it. A trace that is dropped on it or chosen takes its place, if it can be read.
+// The entry point: opens the source that the URL names and shows it. A valid trace file that the user drops or opens replaces that source.
 
 import { type Signal, signal } from '@preact/signals'
 import { render } from 'preact'

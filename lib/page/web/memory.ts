@@ -1,4 +1,4 @@
-// Memory: the little that a browser remembers of how somebody uses the page. Some browsers keep nothing: then it holds until the page is closed.
+// Stores a few preferences in `localStorage`. If the browser does not allow that, they last until the page is closed.
 
 const prefix = 'kabuki '
 

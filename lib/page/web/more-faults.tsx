@@ -1,4 +1,4 @@
-// More faults: the form for the faults of the catalogue, whose code the first picture does not wait for.
+// Loads the fault form lazily, so that the first render does not wait for the fault catalogue.
 
 import { signal } from '@preact/signals'
 import type { FaultFormProps } from './fault-form.js'

@@ -1,4 +1,4 @@
-// Notice: what the last action came to, for a while. What went wrong stays until it is closed.
+// Shows the result of the last action for a few seconds. An error stays until the user closes it.
 
 import { useEffect } from 'preact/hooks'
 import type { Play } from './play.js'

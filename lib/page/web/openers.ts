@@ -1,4 +1,4 @@
-// Openers: the sources a page can be made for, by the name that stands in its document. A new one is one file and one line.
+// Maps the document's `data-source` attribute to the function that opens that source.
 
 import { openTrace } from './file-source.js'
 import { LiveSource } from './live-source.js'

@@ -1,11 +1,11 @@
-// Plain text: what users wrote is shown as text. Preact sees to markup; this sees to characters that are invisible or turn their line round.
+// Makes user-supplied text safe to display. Preact escapes markup; this module escapes invisible and bidirectional control characters.
 
 import { options } from 'preact'
 import { printable } from '../../runtime/std/index.js'
 
 const shown = (child: unknown): unknown => (typeof child === 'string' ? printable(child) : Array.isArray(child) ? child.map(shown) : child)
 
-/** Of every element that is drawn from now on. The value of a field stays as it is: it is edited, and applied again. */
+/** Applies to all elements rendered from now on. Input values are left alone, because the user edits and applies them. */
 export function showAsText(): void {
   const { vnode: next } = options
   options.vnode = vnode => {

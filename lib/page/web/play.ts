@@ -1,7 +1,7 @@
-// Play: what the page shows now: the chronicle of one source, the moment looked at, and what is chosen. Every view reads it, few write it.
+// The dashboard's shared state: one source's chronicle, the displayed time and the selection.
 //
-// Guarantee: there is one time. At its end (`heldUs` is undefined) the page follows what happens; before it, the page stands still or goes through
-// what is known at `speed`, and a cluster whose time is ours waits meanwhile. A view may move the moment by a `course` of its own instead.
+// All views show the same time. If `heldUs` is undefined, they follow the present. Otherwise they are paused or replay the recording at
+// `speed`, and a simulated cluster waits meanwhile. A view can also drive the time with its own `course`.
 
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
 import type { Action } from '../actions/index.js'
@@ -26,7 +26,7 @@ export interface Notice {
 export type Course = (us: number, passedMs: number) => { readonly us: number; readonly isOver: boolean }
 
 const spanUsDefault = 2_000_000
-const seenMs = 8000 // Of our time: so much of theirs the diagrams show, if nobody says otherwise.
+const seenMs = 8000 // By default, the diagrams cover what passes in this much real time.
 const linkMs = 1000
 const spanUsMin = 2000
 const roomy = 1.25
@@ -145,7 +145,6 @@ export class Play {
     if (untilUs > sinceUs) this.spanUs.value = Math.min(this.spanUs.value, untilUs - sinceUs)
   }
 
-  /** Nobody looks any more. */
   stop(): void {
     cancelAnimationFrame(this.#frame)
     clearInterval(this.#linkTimer)
@@ -228,7 +227,7 @@ export class Play {
     if (speed > 0 && this.heldUs.value !== undefined) this.#frame = requestAnimationFrame(this.#goOn)
   }
 
-  /** Of a moment of the past that is ours, it goes on from there; else from now. */
+  /** A simulation continues from the displayed time. A running cluster performs the action now. */
   async perform(action: Action): Promise<void> {
     const { source } = this
     const { pace } = source

@@ -1,4 +1,4 @@
-// Problems: what is wrong at the moment looked at. A lost quorum stops everything, and stands above everything; the rest is listed on the stage.
+// Shows the problems at the displayed time. A lost quorum gets a banner, and other problems appear below the machine list.
 
 import { brief, type Problem, problemsAt, quorum } from '../views/index.js'
 import { useCalm } from './calm.js'

@@ -1,4 +1,4 @@
-// Source: where the page has its records from: a cluster that plays in the tab, one that runs, or a file. The views do not know which.
+// A source supplies the dashboard's records: a simulation in the tab, a running cluster or a file. The views work with all three.
 
 import type { FaultList } from '../../faults/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
@@ -56,7 +56,7 @@ export interface SourceListener {
   ended(reason: string): void
 }
 
-/** Of a cluster whose time is ours. */
+/** Controls the time of a simulated cluster. */
 export interface Pace {
   /** All was told up to the moment that its link names. */
   readonly isThere: boolean

@@ -1,4 +1,4 @@
-// Stage: the machines of the cluster and who plays on them, at the moment looked at. A click chooses one.
+// The machine list: each machine with its components and pods at the displayed time. A click selects one.
 
 import type { ComponentChildren } from 'preact'
 import { counted, type Machine, type Part, type Pod, podsInWords, spoken, stageAt } from '../views/index.js'
@@ -7,7 +7,7 @@ import { Crowd, crowdMin, remarkable } from './crowd.js'
 import type { Play } from './play.js'
 
 const dotsMax = 60 // For each node: the rest is a number.
-const crowdDotsMax = 8 // Of those that wait in a large cluster: what stands below keeps its place.
+const crowdDotsMax = 8 // Limits the pending pods shown for a large cluster, so that the layout does not shift.
 
 export function Stage({ play, children }: { readonly play: Play; readonly children: ComponentChildren }) {
   const { control, workers, waiting } = useCalm(
@@ -43,7 +43,6 @@ export function Stage({ play, children }: { readonly play: Play; readonly childr
   )
 }
 
-/** Why the first of them has no node. */
 function explain(play: Play, [pod]: readonly Pod[]): void {
   if (pod !== undefined) play.selection.value = { what: 'object', name: pod.key }
   play.show('scheduling')

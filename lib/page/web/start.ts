@@ -1,4 +1,4 @@
-// Start: begins what takes longest, the worker in which a cluster plays, before the page is there. It needs no other file: so it comes first.
+// Starts the simulation worker as early as possible, because it takes longest to load. This file imports nothing, so it runs first.
 
 /** Where the page finds it. */
 export interface Started {

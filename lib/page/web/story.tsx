@@ -1,4 +1,4 @@
-// Story: what happened, in sentences, the newest first. The one that is true of the moment looked at is marked; a click goes to another.
+// The event list, newest first. It highlights the event at the displayed time, and a click jumps to an event.
 
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'

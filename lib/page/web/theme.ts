@@ -1,4 +1,4 @@
-// Theme: light or dark, as the system has it, or as somebody chose here.
+// Selects the light or dark theme, from the system setting or the user's choice.
 
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
 import { keep, kept } from './memory.js'

@@ -1,4 +1,4 @@
-// Time line: all that is known, from its beginning to now, with marks for what mattered, and the moment that is looked at.
+// The timeline: the whole recording, with marks for important events and a handle for the displayed time.
 
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { brief, duration, marksIn, snapped, type TimeWindow, windowWith } from '../views/index.js'
@@ -97,7 +97,6 @@ function nearest(play: Play, us: number, withinUs: number): string {
     .join('\n')
 }
 
-/** Where one is in time, and the way back. */
 function Where({ play }: { readonly play: Play }) {
   const heldUs = play.heldUs.value
   const { kind, pace } = play.source

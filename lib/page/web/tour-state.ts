@@ -1,4 +1,4 @@
-// Tour state: whether the visitor is on the tour, which is the playground's first minute, and how far. Whoever has ended it once is not asked again.
+// Tracks the user's progress through the playground's tour. Once the user has ended the tour, it does not start again by itself.
 
 import { type Signal, signal } from '@preact/signals'
 import type { TourProgress } from '../views/index.js'

@@ -1,4 +1,4 @@
-// Verdict: what a user's system has broken by the moment looked at. It stands above everything, with the way to its moment.
+// A banner that shows the first violation in a user's system, with a link to the time when it happened.
 
 import { verdictAt } from '../views/index.js'
 import { useCalm } from './calm.js'

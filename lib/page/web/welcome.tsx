@@ -1,4 +1,4 @@
-// Welcome: the page while it has nothing to show, and why.
+// The screen that appears when there is nothing to show, with the reason.
 
 interface OpensFiles {
   readonly openFile: (file: Blob) => Promise<void>
@@ -28,7 +28,6 @@ export function Welcome({ reason, openFile }: OpensFiles & { readonly reason: st
   )
 }
 
-/** A button that opens a trace from one's own disk. */
 export function Chooser({ openFile }: OpensFiles) {
   return (
     <label class="chooser" title="Open a file from kabuki trace save or kabuki sim --trace. You can also drop it on the page.">

@@ -1,4 +1,4 @@
-// With the catalogue: all of the page that needs the catalogue of faults. It is loaded after the first picture (more-faults.tsx).
+// Groups the code that needs the fault catalogue, so that more-faults.tsx can load it after the first render.
 
 import { spelling } from '../playground/index.js'
 import { FaultForm } from './fault-form.js'

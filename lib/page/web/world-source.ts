@@ -1,4 +1,4 @@
-// World source: what plays in the tab, as the link in its address says: the playground's cluster, a user's system, or a run of `kabuki sim`.
+// A source that runs a simulation in the tab, as the URL describes it: the playground's cluster, a user's system or a `kabuki sim` run.
 
 import { type Case, commandOf } from '../../proof/workloads/index.js'
 import type { Action } from '../actions/index.js'
@@ -44,7 +44,7 @@ class WorldSource implements Source, Pace {
   isThere = false
   readonly #link: PlaygroundLink
   readonly #worker: Worker
-  readonly #name: string // Of what plays, in a sentence.
+  readonly #name: string // Names the simulation in error messages.
   readonly #answers = new Map<number, (answer: Answer) => void>()
   readonly #faultsAwaited: ((faults: FaultsNow) => void)[] = []
   #listener: SourceListener | undefined

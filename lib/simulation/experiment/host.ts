@@ -1,6 +1,6 @@
-// Experiment host: a simulated cluster as an experiment uses it.
+// Adapts a simulated cluster to the interface that experiments use.
 //
-// Guarantee: the same experiment and seed give the same run and the same report, with or without a trace.
+// The same experiment and seed give the same run and the same report, with or without a trace.
 
 import type { Fault, FaultList, Injected, Topology, Wanted } from '../../faults/index.js'
 import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'

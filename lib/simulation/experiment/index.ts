@@ -1,3 +1,3 @@
-// simulation/experiment: an experiment in a simulated cluster of its own, for the command and for browsers. Pure.
+// Runs an experiment in its own simulated cluster. The code is pure, so both the command and browsers use it.
 
 export { playExperiment } from './host.js'

@@ -1,6 +1,6 @@
-// Cluster seed: one run of a workload on the whole cluster, for a pool of threads (lib/runtime/threads/seed-pool.ts) to call by name.
+// Runs one seed of a workload on a whole cluster. The thread pool (lib/runtime/threads/seed-pool.ts) calls it by name.
 //
-// The same plan and the same roster as `kabuki up`; what is generated at build time is read here, once a thread.
+// It uses the same plan and actors as `kabuki up`. Each thread reads the generated resources once.
 
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

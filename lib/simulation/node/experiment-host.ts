@@ -1,4 +1,4 @@
-// Experiment host: `kabuki chaos run --sim`, with the actors of the roster.
+// Runs an experiment in the simulator for `kabuki chaos run --sim`.
 
 import { setImmediate as breathe } from 'node:timers/promises'
 import type { Experiment, Report } from '../../proof/experiment/index.js'

@@ -1,4 +1,4 @@
-// simulation/node: the roster's actors in the simulator, one seed a call. A pool of threads loads these modules by their URLs.
+// Runs kabuki's actors in the simulator under Node, one seed per call. A thread pool loads these modules by URL.
 
 export { seedPoolUrl, seedsUrlOf, systemSeedsUrlOf } from './modules.js'
 

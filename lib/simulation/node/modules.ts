@@ -1,9 +1,9 @@
-// Modules: where the modules that run seeds are, and what they read, whether this file runs in a bundle or as it was compiled.
+// Locates the seed modules and their resources, both in the bundle and in the compiler's output.
 
 const isBundle = import.meta.url.includes('/bundle/')
 
 export const seedsUrlOf = (cast: 'cluster' | 'store'): string => new URL(`./${cast}-seed.js`, import.meta.url).href
-/** Of a user's system: its compiled text, with the function that runs its seeds. */
+/** Returns a module URL for a user's system: its compiled text plus the function that runs its seeds. */
 export function systemSeedsUrlOf(compiled: string): string {
   const seeds = JSON.stringify(new URL('./system-seed.js', import.meta.url).href)
   const text = `${compiled}import { seedsOf } from ${seeds}\nexport const runSeed = seedsOf({ files })\n`

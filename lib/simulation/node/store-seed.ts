@@ -1,4 +1,4 @@
-// Store seed: one run of a workload on the store, for a pool of threads (lib/runtime/threads/seed-pool.ts) to call by name.
+// Runs one seed of a workload on the store. The thread pool (lib/runtime/threads/seed-pool.ts) calls it by name.
 
 import { load } from '../../../actors/roster.js'
 import { perform, type RunListener, type SeedAnswer, type SeedOrder } from '../../proof/workloads/index.js'

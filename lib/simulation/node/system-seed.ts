@@ -1,4 +1,4 @@
-// System seed: one run of a user's system, for a pool of threads. The module that calls this is made of the user's file (modules.ts).
+// Runs one seed of a user's system in a thread pool. Its caller is a module generated from the user's file (see modules.ts).
 
 import { supervisorOf } from '../../../actors/supervisor.js'
 import type { Judged, RunListener, RunOptions } from '../../proof/workloads/index.js'

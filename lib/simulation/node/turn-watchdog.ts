@@ -1,6 +1,6 @@
-// Turn watchdog: ends a turn of a user's actor that is stuck where no probe counts, such as in a regular expression, and says whose it was.
+// Aborts a turn of a user's actor that is stuck where no loop probe runs, such as in a regular expression, and names the actor.
 //
-// V8 ends a script after its timeout, whatever that has called. The world is of no use afterwards.
+// It relies on V8's script timeout, which interrupts any code. The simulated world is unusable afterwards.
 
 import { createContext, Script } from 'node:vm'
 import type { World } from '../../runtime/sim/index.js'

@@ -1,4 +1,4 @@
-// Wire copy: what arrives of a body that is sent from thread to thread: not all values survive packing as they were.
+// Copies a message body through the codec that threads use, because packing changes some values.
 
 import { Codec } from '../../runtime/threads/links/codec.js'
 

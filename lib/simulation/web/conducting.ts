@@ -1,4 +1,4 @@
-// Conducting: what a worker does for a conductor: gives it time frame by frame, hands it the page's wishes, and tells the page what it says.
+// Drives a conductor inside a worker: advances it frame by frame, and relays messages between it and the page.
 
 import { type Audience, type Conductor, type FromWorld, frameMs, type ToWorld, type WorkerScope } from '../../page/playground/index.js'
 

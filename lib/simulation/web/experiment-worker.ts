@@ -1,4 +1,4 @@
-// Experiment worker: `kabuki chaos run --sim` in a tab: the same run as in a terminal, with the same report and trace hash.
+// Runs `kabuki chaos run --sim` in a browser worker. The report and the trace hash are the same as in a terminal.
 
 import type { FromExperiment, ToExperiment, WorkerScope } from '../../page/playground/index.js'
 import { readGiven, seedDefault } from '../../proof/experiment/index.js'

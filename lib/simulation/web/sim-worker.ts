@@ -1,4 +1,4 @@
-// Sim worker: a run of `kabuki sim` in a tab, with its checkers: the same run as in a terminal, with the same trace hash.
+// Runs `kabuki sim` and its checkers in a browser worker. The trace hash is the same as in a terminal.
 
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
@@ -38,7 +38,6 @@ async function castsOf(workload: WorkloadName): Promise<Casts> {
   return workloads[workload].cast === 'store' ? { store: { store: cast.store, wireCopy } } : { cluster: { ...cast, plan: machinesOf } }
 }
 
-/** Tells the page what happened while the run goes on. */
 class Teller {
   readonly #ofMs: number
   #records: TraceRecord[] = []

@@ -1,11 +1,11 @@
-// System worker: the thread in which a user's system plays. Of our actors it has only the supervisor.
+// The browser worker that simulates a user's system. The supervisor is the only built-in actor that it loads.
 
 import { supervisorOf } from '../../../actors/supervisor.js'
 import { Conductor, type Piece, SystemPlayground, type ToWorld } from '../../page/playground/index.js'
 import { type Compiled, compiledName, loadSystem } from '../../system/index.js'
 import { audienceOf, fail, play, scope, take } from './conducting.js'
 
-/** Of a link that names no moment. Leases and timeouts of some tenths of a second can be followed. */
+/** The speed if the link names no time. It is slow enough to follow leases and timeouts of a few tenths of a second. */
 const speedDefault = 0.25
 const aliveMs = 1_000
 

@@ -1,4 +1,4 @@
-// World cast: who plays in a simulated cluster in a tab: the same plan and the same roster as `kabuki up`.
+// Loads the actors for a simulated cluster in a browser. It uses the same plan and actors as `kabuki up`.
 
 import { find, load } from '../../../actors/roster.js'
 import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../plan/index.js'

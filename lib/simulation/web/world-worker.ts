@@ -1,7 +1,7 @@
-// World worker: the thread in which a playground plays, so that the page stays smooth.
+// The browser worker that runs the playground, so that the page stays responsive.
 //
-// The usual piece is shown as the build recorded it, and the actors and the simulator are loaded only when somebody clicks. The cluster then goes on
-// from the last frame that was shown, so it makes no difference to a run when they come.
+// The default run starts from a recording made at build time, and the simulator is loaded only when the user interacts. The cluster then
+// continues from the last frame shown, so the time of loading does not affect the run.
 
 import {
   type Conductor,

@@ -1,5 +1,5 @@
-// Aftermath: what came of a fault: the story from its moment on, and how long the cluster took to notice it, to have a new leader, to
-// write, and to be well again. What has not happened is undefined: nothing is guessed.
+// Reports the effects of a fault: the events that followed, and how long the cluster took to notice it, elect a leader, accept a write and
+// recover. A milestone that has not happened is undefined, never estimated.
 
 import type { Problem } from '../../../kubernetes/health/index.js'
 import type { ActionRecord, ActorRecord, TraceRecord } from '../../../runtime/trace/index.js'

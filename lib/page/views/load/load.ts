@@ -1,6 +1,6 @@
-// Load: how much a cluster does and how long it takes, as lines over time: out of its messages, and of what its threads tell of themselves.
+// Computes throughput and latency charts from a cluster's messages and from its threads' load reports.
 //
-// A simulated cluster has no threads whose work takes time: there only the messages' times say something, and the network's.
+// A simulated cluster has no threads and its computation takes no time, so it has only the charts that come from messages.
 
 import type { GapRecord, LoadRecord, MessageRecord } from '../../../runtime/trace/index.js'
 import type { Chronicle, EventRecord } from '../../chronicle/index.js'
@@ -18,7 +18,7 @@ export interface Chart {
   readonly title: string
   readonly unit: Unit
   readonly lines: readonly Line[]
-  /** Of the whole time, in words. */
+  /** Describes the whole time range. */
   readonly summary: string
 }
 
@@ -38,7 +38,7 @@ export interface Load {
 const pieces = 120
 const marksMax = 60
 const tellsUs = 2_000_000 // Threads tell of themselves each second: so long the last counts.
-const threadsMax = 8 // Of those that do most.
+const threadsMax = 8 // Only the busiest threads are charted.
 
 export function loadOf(chronicle: Chronicle, fromUs: number, toUs: number): Load {
   const time = new Time(fromUs, toUs)
@@ -154,7 +154,6 @@ function latency(title: string, taken: readonly number[][]): Chart {
   return { title, unit: 'time', lines, summary }
 }
 
-/** Of sorted numbers; undefined: there are none. */
 const quantile = (sorted: readonly number[], share: number): number | undefined => sorted[Math.ceil(sorted.length * share) - 1]
 
 // Threads -----------------------------------------------------------------------------------------------
@@ -227,7 +226,6 @@ const mebibyte = 2 ** 20
 /** `12,345`. */
 const thousands = (value: number): string => String(Math.round(value)).replace(/\B(?=(?:\d{3})+$)/g, ',')
 
-/** A value of a chart as people read it. */
 export function amount(value: number, unit: Unit): string {
   switch (unit) {
     case 'time':

@@ -1,4 +1,4 @@
-// Acquaintance: what is known of one actor at a moment: since when it is as it is, how often it began anew, what it wrote last, and whom it talks to.
+// Summarizes one actor at one moment: its state and since when, its restarts, its latest log lines and its peers.
 
 import type { ActorRecord, NoteRecord } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'

@@ -1,4 +1,4 @@
-// API call: what a request to the apiserver asks for, read from its method and path.
+// Parses the verb and the resource of an apiserver request from its method and path.
 
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 

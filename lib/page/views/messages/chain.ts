@@ -1,4 +1,4 @@
-// Chain: everything that a message came of, and everything that came of it.
+// Finds the causal chain of a message: everything that led to it and everything that it caused.
 
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'

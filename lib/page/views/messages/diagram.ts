@@ -1,5 +1,5 @@
-// Diagram: what is to be drawn of a span of time: an arrow for each message, or, where there are too many, how many went from line to line in each
-// column; how each actor was; where the hours stand.
+// The model of the message diagram for a time range: arrows, actor states and time ticks. If there are too many messages for one arrow
+// each, it counts them per column and pair of lanes.
 
 import { firstPlace } from '../../../runtime/std/index.js'
 import { type ActorRecord, type GapRecord, hasWords, type MessageRecord, wordsOf } from '../../../runtime/trace/index.js'
@@ -116,7 +116,7 @@ export interface Stroke {
   count: number
 }
 
-/** Of arrows in the order of their ends, all of them after `fromUs`. */
+/** `arrows` must be sorted by arrival time, and all must arrive after `fromUs`. */
 export function strokesOf(arrows: readonly Arrow[], fromUs: number, columnUs: number): Stroke[] {
   const strokes: Stroke[] = []
   let own = new Map<string, Stroke>()
@@ -163,7 +163,7 @@ export function phasesOf(states: readonly ActorRecord[], { fromUs, toUs }: Span)
   return phases
 }
 
-/** Of gaps in the order of their ends, those that reach into that time. */
+/** Returns the gaps that overlap the span. `gaps` must be sorted by end time. */
 export function gapsIn(gaps: readonly GapRecord[], { fromUs, toUs }: Span): GapRecord[] {
   const found: GapRecord[] = []
   for (let at = gaps.length - 1; at >= 0; at--) {

@@ -1,4 +1,4 @@
-// Effects: what became of each request to the apiserver: which object the store wrote for it, as which revision, and who heard of that.
+// Finds the effect of each apiserver request: the object and revision that the store wrote, and the watchers that saw it.
 
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'
@@ -19,7 +19,7 @@ export function effectsIn(chronicle: Chronicle, messages: readonly MessageRecord
   const byRequest = new Map<number, Effect>()
   const byWrite = new Map<number, Effect>()
   const byRevision = new Map<number, Effect>()
-  const tellings = new Map<number, number>() // Of one revision each: those of several do not say whom which of them concerns.
+  const tellings = new Map<number, number>() // Single revisions only: a batch does not say which watcher got which.
   for (const message of messages) {
     const { id, cause, kind, to } = message
     const key = message.type === 'txn' ? keyWritten(message) : ''

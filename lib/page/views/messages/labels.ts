@@ -1,7 +1,7 @@
-// Labels: where the names of arrows have room, in pixels.
+// Places the labels of arrows, in pixels.
 //
-// Guarantee: a label stands beside its own arrow and within the picture, and touches no arrow and no other label. Where none of an arrow's names
-// has such a place, it has no label. Places depend only on how arrows lie to each other and to the edges, so labels move with them.
+// A label lies next to its own arrow and inside the diagram, and touches no arrow and no other label. If no such place exists, the arrow
+// gets no label. Placement depends only on where the arrows lie relative to each other and to the edges, so labels move with their arrows.
 
 export interface Segment {
   readonly x1: number
@@ -27,7 +27,7 @@ interface Named extends Segment {
 interface Room {
   /** From the top left corner to the bottom right one. */
   readonly box: Segment
-  /** Of the lanes: level text does not stand on them. */
+  /** The y positions of the lanes, which horizontal text must avoid. */
   readonly ys: readonly number[]
   readonly widthOf: (text: string) => number
 }

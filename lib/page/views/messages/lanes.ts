@@ -1,9 +1,7 @@
-// Lanes: which actors have a line in the diagram, and in which order.
+// Decides which actors get a lane in the diagram. The order of lanes depends only on their names, so it is stable over time.
 //
-// Guarantee: the order of two lines depends on their names alone, so it is the same at every moment and in every span.
-//
-// Where there is no room for all, the quietest of each machine share a line, and if that is not enough, the quietest lines of all share one. So do
-// those of whom there are more than lines, such as a thousand kubelets, but for who says much more than they: a few of them would stand for nothing.
+// If space is short, the quietest actors of each machine share a lane, and then the quietest lanes are merged. Actors of a kind that
+// outnumbers the lanes, such as a thousand kubelets, always share one lane, except for any that are much busier than the rest.
 
 import { addTo } from '../../../runtime/std/index.js'
 import { actorIn, byNumber, isOutside, machineOf } from '../naming.js'
@@ -46,7 +44,7 @@ const standingWorth = 4 // Who has a line gives way only to somebody who speaks 
 
 const loudMin = 8 // Times as much as those of its kind on average.
 
-/** Of whom there are more than lines, without those few that say much more than the others: many of these come and go. */
+/** Returns the actors whose kind outnumbers the lanes, except for a few that are much busier than the rest. */
 function crowdIn(spoken: Talk, kept: ReadonlySet<string>, lanesMax: number): Set<string> {
   const kinds = new Map<string, string[]>()
   for (const actor of spoken.keys()) addTo(kinds, actorIn(actor), actor)

@@ -1,4 +1,4 @@
-// Message names: what stands at a message's arrow. `message-words.ts` says the same in a sentence.
+// The short labels on message arrows. `message-words.ts` has the longer descriptions.
 
 import { type MessageRecord, type RaftWords, readRaftText } from '../../../runtime/trace/index.js'
 import { apiCallOf } from './api-call.js'

@@ -1,4 +1,4 @@
-// Message words: what a message is about, and what it says, in a few words. What it holds may not have been kept: then its kind says what can be said.
+// Classifies a message by topic and describes it in a few words. If its content was not recorded, the description uses only its kind.
 
 import { type MessageRecord, type RaftWords, readRaftText } from '../../../runtime/trace/index.js'
 import { isClients } from '../short-names.js'

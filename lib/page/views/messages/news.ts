@@ -1,4 +1,4 @@
-// News: what one write changed of an object, in a few words. Empty: nothing that one would tell.
+// Describes in a few words what one write changed in an object. The text is empty if nothing notable changed.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'

@@ -1,5 +1,5 @@
-// Revisions: which write of the store a message speaks of. The store writes for many at once and tells of many at once, so that what its watches say
-// comes, message by message, of whoever happened to be last; its revisions say of whom it really came.
+// Links messages to store revisions. The store batches writes and watch events, so a watch event's recorded cause is just the last message
+// in the batch. The revision identifies the write that really caused it.
 
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'
@@ -19,7 +19,7 @@ export interface Revisions {
   readonly last: number
 }
 
-/** Of which revisions a store's watch tells. */
+/** The range of revisions in a store's watch message. */
 export function revisionsTold({ kind, text }: MessageRecord): Revisions | undefined {
   const [, revision, events = ''] = kind === 'items' ? (told.exec(text) ?? []) : []
   if (revision === undefined) return undefined

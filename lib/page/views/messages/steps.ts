@@ -1,4 +1,4 @@
-// Steps: a chain told step by step: who did what, and when. Of a long one only what was written to the API; what is alike is one step.
+// Turns a causal chain into a list of steps. A long chain shows only its API writes, and merges similar writes into one step.
 
 import { addTo } from '../../../runtime/std/index.js'
 import type { MessageRecord } from '../../../runtime/trace/index.js'
@@ -19,7 +19,7 @@ export interface Step {
   readonly actor: string
   /** Behind the actor's name. */
   readonly text: string
-  /** Of messages; the first is the one to look at. */
+  /** Message ids. Selecting the step highlights the first. */
   readonly ids: readonly number[]
   /** Whom a watch told of it. */
   readonly heard: readonly string[]

@@ -1,7 +1,6 @@
-// Waits: what a request waited for until it was answered: who had it, and how long it lay before somebody had time for it.
+// Breaks down a request's latency into the time that each actor worked on it and the time that it waited in a mailbox.
 //
-// It goes back from the answer: an actor answers when it has heard what it waited for, and that was said by somebody who waited for something too.
-// What happened beside that delayed nobody.
+// It follows the critical path backwards from the response. Work outside that path delayed nothing and is ignored.
 
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'

@@ -1,4 +1,4 @@
-// Containers: those of a pod, as a choice for logs and a terminal; and how a shell in one ended, in words.
+// Lists a pod's containers for the log and terminal panes, and describes how a shell exited.
 
 import type { TracedObject } from '../../../runtime/trace/index.js'
 

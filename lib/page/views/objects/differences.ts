@@ -1,6 +1,6 @@
-// Differences: what changed from one version of an object to the next, as short lines: `spec.replicas 3 → 5`.
+// Lists the differences between two versions of an object, such as `spec.replicas 3 → 5`.
 //
-// Entries of lists are told apart by what names them, as Kubernetes merges them; what changes with every beat of a heart is left out.
+// List entries are matched by their merge key, as in Kubernetes. Fields that change with every heartbeat are ignored.
 
 import { isMap } from '../../../kubernetes/object/index.js'
 import { getOwn } from '../../../runtime/std/index.js'

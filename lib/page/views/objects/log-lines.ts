@@ -1,6 +1,7 @@
-// Log lines: the end of a container's log, put together from answers of `pods/log` with timestamps. Each answer begins with lines of the past.
+// Assembles the tail of a container's log from timestamped `pods/log` responses, which may overlap.
 //
-// Guarantee: a line that two answers have is kept once, a note stands between answers that share none, and what is kept is bounded: the oldest lines go first.
+// A line that appears in two responses is kept once, and a note separates responses that do not overlap. The oldest lines are dropped
+// first.
 
 export interface LogLine {
   /** Counts up. */
@@ -38,7 +39,6 @@ export class LogLines {
     return [...this.#lines]
   }
 
-  /** Another answer begins. */
   begin(run: string): void {
     this.#run = run
     this.#rest = ''
@@ -78,7 +78,7 @@ export class LogLines {
     this.#push(time, (text.length > logLineLengthMax ? `${text.slice(0, logLineLengthMax)}… (truncated)` : text).replace(colours, ''))
   }
 
-  /** Of another run an earlier time proves nothing: its node's clock may have been set back. */
+  /** An earlier timestamp marks a duplicate only within one container run, because the node's clock may have been set back. */
   #isKnown(time: string): boolean {
     if (this.#known === undefined) return false
     const count = this.#known.get(time) ?? 0

@@ -1,4 +1,4 @@
-// Object rows: the objects as lines of a tree, of which only what is unfolded is worked out. What is not as asked for stands first.
+// Turns objects into the rows of a tree, with unhealthy objects first. Only expanded rows are computed.
 
 import { containerHealth, type Health, type Item, type Level, troubleOf } from '../../../kubernetes/health/index.js'
 import { counted } from '../naming.js'
@@ -204,7 +204,7 @@ export interface Count {
   readonly waiting: number
 }
 
-/** Of what runs, and of what it runs on, how much is not as asked for: a broken Deployment is one, whatever it holds. */
+/** Counts workloads and nodes by health. A broken Deployment counts once, however many pods it has. */
 export const countsOf = (objects: Objects, namespace?: string): { readonly workload: Count; readonly node: Count } => ({
   workload: countOf(objects.workloads().filter(filterOf(namespace))),
   node: countOf(objects.ofKind('Node'))

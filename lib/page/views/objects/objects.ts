@@ -1,7 +1,7 @@
-// Objects: the objects of the API at one moment, and what belongs to what: by owners, by Services, by nodes.
+// Indexes the API objects at one moment by owner, by Service and by node.
 //
-// It is made anew for each moment; what costs something, an object's health, is worked out once for each of its versions. Events are most of what
-// a large cluster has, and few look at them: they are put in order when somebody asks for them.
+// The index is rebuilt for each moment, but an object's health is computed only once per version. Events are indexed on demand, because
+// they are most of a large cluster's objects and are rarely viewed.
 
 import { type Item, isWorkload, itemOf, itemsOf } from '../../../kubernetes/health/index.js'
 import { matchesLabels, selectorOfMap } from '../../../kubernetes/object/index.js'
@@ -111,7 +111,6 @@ export class Objects {
     return `${event.object.reason}: ${event.object.message ?? event.object.note ?? ''}`
   }
 
-  /** Nodes, with the pods on them. */
   nodes(isShown: (pod: Item) => boolean): readonly Part[] {
     return this.ofKind('Node').map(item => {
       const pods = this.podsOn(item.object.metadata.name).filter(isShown)

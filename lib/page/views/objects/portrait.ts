@@ -1,4 +1,4 @@
-// Portrait: what an object is, in a few lines that a person reads; what is left out stands in its YAML.
+// Summarizes an object for the details panel: its main fields, its conditions and its history.
 
 import { formatLabelSelector, formatSelector, parseTime, selectorOfMap } from '../../../kubernetes/object/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -108,7 +108,7 @@ function requestsOf(spec: TracedObject['spec']): string {
   )
 }
 
-/** Of a kind that nobody told of here: its fields, as they are. */
+/** The fallback for other kinds: lists the fields as they are. */
 function anything({ apiVersion: _version, kind: _kind, metadata: _metadata, ...rest }: TracedObject): Trait[] {
   const traits: Trait[] = []
   collect('', rest, traits)
@@ -126,7 +126,6 @@ function collect(path: string, value: unknown, traits: Trait[]): void {
   traits.push({ name: path, text: whole.length > textLengthMax ? `${whole.slice(0, textLengthMax - 1)}…` : whole })
 }
 
-/** What its controllers say of it. */
 export function conditionsOf({ status }: TracedObject, clock: ClockRecord | undefined, us: number): Said[] {
   const conditions: readonly any[] = Array.isArray(status?.conditions) ? status.conditions : []
   return conditions.map(({ type, status: state, reason = '', message = '', lastTransitionTime }) => ({

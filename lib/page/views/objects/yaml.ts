@@ -1,4 +1,4 @@
-// YAML: an object as people write it. What it says is read back as the same values.
+// Formats an object as readable YAML that parses back to the same values.
 
 import { isMap } from '../../../kubernetes/object/index.js'
 

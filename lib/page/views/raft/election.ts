@@ -1,5 +1,4 @@
-// Election: who stood for leader of the store, whom it asked, who said yes or no and why, and what came of it: told from the messages that members
-// sent each other.
+// Reconstructs the store's elections from its messages: the candidates, each vote with its reason, and the outcome.
 
 import { type MessageRecord, readRaftText } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'
@@ -10,7 +9,7 @@ export interface Ballot {
   /** When the candidate heard the answer; undefined: never. */
   readonly answeredUs: number | undefined
   readonly verdict: 'yes' | 'no' | 'silent'
-  /** Of a no, or of silence; empty: there is no more to say. */
+  /** The reason for a denied or missing vote. Empty if unknown. */
   readonly why: string
   /** The message that asked. */
   readonly id: number

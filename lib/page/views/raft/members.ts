@@ -1,6 +1,6 @@
-// Members: each member of the store as it was at a moment: its role, its term, how far its log goes and how much of it is decided.
+// Computes each store member's role, term, last log index and commit index at one moment.
 //
-// What a member shows of itself is up to a second old. What it said and heard since makes it as new as the moment, if what messages say was kept.
+// A member's own report can be a second old. Its later messages bring that report up to date, if their content was recorded.
 
 import { type ActorRecord, type MessageRecord, readRaftText } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'

@@ -1,5 +1,5 @@
-// Raft members: what each member of the store knows at a moment. The simulator tells it after every turn (lib/store/member/details.ts).
-// Of a running cluster or a file it is worked out from what members showed and said, and what cannot be is undefined.
+// Each store member's Raft state at one moment. The simulator records it after every turn (lib/store/member/details.ts). For a running
+// cluster or a file it is inferred from reports and messages, and anything that cannot be inferred is undefined.
 
 import { type ActorRecord, type DetailRecord, type MessageRecord, type RaftWords, readRaftText } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'
@@ -23,7 +23,7 @@ export interface RaftMember {
   readonly commitIndex: number
   /** Absent: the source does not tell them. */
   readonly details?: {
-    /** Of its last entries, up to `logIndex`. */
+    /** The terms of the last entries, up to `logIndex`. */
     readonly terms: readonly number[]
     /** It heard its leader so lately that it answers no candidate. */
     readonly isBound: boolean
@@ -36,7 +36,7 @@ export interface Vote extends RaftWords {
   readonly message: MessageRecord
 }
 
-const votesMax = 200 // Of the last elections.
+const votesMax = 200 // Only the most recent election messages are read.
 const roundUsMax = 20_000
 const campaignUsMax = 400_000 // A candidate asks again sooner.
 

@@ -1,5 +1,5 @@
-// Raft reasons: why a member stood, why it said no, and why it leads. No message says so: the reasons are Raft's rules
-// (lib/store/raft/election.ts), applied to what the member knew at that moment.
+// Explains why a member started an election, denied a vote or became leader. Messages do not carry these reasons, so they are derived by
+// applying Raft's rules (lib/store/raft/election.ts) to the member's state at that moment.
 
 import type { MessageRecord, RaftWords } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'

@@ -1,4 +1,4 @@
-// Raft sayings: what a message between members says: in a few words that travel with it, and in a sentence with the reason.
+// Describes a Raft message twice: as a short label for the ring, and as a sentence that gives the reason.
 
 import { type MessageRecord, type RaftWords, readRaftText } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'

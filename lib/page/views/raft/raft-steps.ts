@@ -1,7 +1,7 @@
-// Raft steps: what the members of the store do, one thing after the other, each with a sentence that says why.
+// Splits the store's activity into steps, each with a sentence that explains it.
 //
-// A message is a step in the middle of its way, where it can be seen and dropped. Whatever changes a member is a step at its moment.
-// Guarantee: no two steps have the same time. Steps in the last milliseconds of what is known may still change: a message is recorded when it arrives.
+// A message is a step while it is in flight, where the user can see and drop it. A change in a member's state is a step when it happens. No
+// two steps have the same time. Steps in the last few milliseconds may still change, because a message is recorded only when it arrives.
 
 import type { ActorRecord, MessageRecord } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'
@@ -39,7 +39,7 @@ export type Grain = 'message' | 'election'
 type Occasion = Omit<RaftStep, 'text'> & { readonly text: () => string }
 
 const firstSpanUs = 20_000
-const wayShare = 0.4 // Of its way a message has come at its step: the end of the way may be a wait in the mailbox.
+const wayShare = 0.4 // A message's step is this far into its flight. The last part may be a wait in the mailbox.
 const wayUsMax = 2_000
 const apartUs = 8 // So many messages that are sent together each have a microsecond, and so a step, of their own.
 const saveUsMax = 20_000 // So much later than it happened a member shows that it leads, or answers a question.
@@ -194,7 +194,7 @@ function victoryOf(chronicle: Chronicle, address: string, term: number, us: numb
   return `${name} becomes the leader of term ${term}: with ${memberNames(supporters)} it has ${supporters.length + 1} of ${all} votes, a majority.`
 }
 
-/** Of a leader. A follower's mark moves when a message says so, and that is a step already. */
+/** Covers only leaders. A follower commits when a message tells it to, and that message is already a step. */
 function ofCommits(chronicle: Chronicle, address: string, fromUs: number, toUs: number): Occasion[] {
   return chronicle.detailsBetween(address, fromUs, toUs).flatMap(({ atUs, facts: { role, commitIndex } }) => {
     const before = chronicle.detailAt(address, atUs - 1)?.facts

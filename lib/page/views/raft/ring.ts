@@ -1,6 +1,6 @@
-// Ring: the store at one moment: its members with their timers and logs, the messages under way between them, and who leads and why.
+// The model of the Raft ring at one moment: the members with their timers and logs, the messages in flight, and the leader.
 //
-// It is a function of the records alone, so a step back is only another moment. What a source does not tell is undefined, never guessed.
+// It depends only on the records, so stepping back needs no extra state. Anything that was not recorded is undefined, never guessed.
 
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { Action } from '../../actions/index.js'
@@ -16,7 +16,7 @@ export interface Ring {
   readonly unknown: string
   readonly members: readonly RingMember[]
   readonly messages: readonly RingMessage[]
-  /** Of the longest log. */
+  /** The last index of the longest log. */
   readonly lastIndex: number
 }
 

@@ -1,8 +1,8 @@
-// Tour: the first minute of the playground. The leader goes silent, the timers run out and one member wins. Then the visitor goes back to
-// the silence and causes a split vote, which chance ends.
+// The playground's guided tour. The leader loses power and another member wins the election. The user then rewinds and causes a split vote,
+// which random timeouts resolve.
 //
-// Each stop is found in the records, so it fits any seed. The split is certain: two members with equal logs that time out at one moment each
-// grant the other's pre-vote, and a link keeps its order, so each is a candidate before the other's request for votes arrives.
+// Each stop is found in the records, so the tour works for any seed. The split vote is certain: two members with equal logs that time out
+// together grant each other's pre-vote, and links preserve order, so each becomes a candidate before the other's vote request arrives.
 
 import type { Action } from '../../actions/index.js'
 import type { Chronicle } from '../../chronicle/index.js'

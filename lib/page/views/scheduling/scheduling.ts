@@ -1,6 +1,6 @@
-// Scheduling: why a pod is on its node, or on none. The scheduler's own code is asked again, on the objects as they were.
+// Explains why a pod is on its node, or is unscheduled, by running the scheduler's own code on the objects as they were then.
 //
-// It knows what was stored, not what the scheduler had heard of by then: where the two differ, it says so instead of explaining it away.
+// It sees the stored objects, not the scheduler's cache. If its result differs from the scheduler's decision, the explanation says so.
 
 import type { Pod } from '../../../kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
@@ -10,12 +10,10 @@ import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js
 import type { Chronicle } from '../../chronicle/index.js'
 import { counted, listed } from '../naming.js'
 
-/** What a plugin says of the nodes shown. */
 export interface PluginRow {
   readonly name: string
   /** It told these nodes apart. */
   readonly decides: boolean
-  /** What it asks, in words. */
   readonly asks: string
   readonly cells: readonly PluginResult[]
 }
@@ -39,11 +37,10 @@ export interface Account {
   /** When it was bound; undefined: it waits. */
   readonly boundUs: number | undefined
   readonly node: string
-  /** Why it is so, in sentences. */
   readonly sentences: readonly string[]
   readonly candidates: readonly Candidate[]
   readonly rows: readonly PluginRow[]
-  /** Of nodes that are not shown: how many, by reason. */
+  /** Counts of the nodes that are not shown, by reason. */
   readonly others: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-// Cuts: what a broken network means, in a sentence: who can no longer reach whom.
+// Describes a change in the network as a sentence about which machines can reach each other.
 
 import { counted, listed } from '../naming.js'
 

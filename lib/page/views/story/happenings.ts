@@ -1,4 +1,4 @@
-// Happening: a change that one would tell of, read from a record and from how it was before. Most records hold none.
+// Extracts notable changes by comparing a record with the previous state. Most records contain none.
 
 import { healthOf } from '../../../kubernetes/health/index.js'
 import type {
@@ -57,7 +57,7 @@ export interface PodHappening {
   readonly detail: string
 }
 
-/** Of what somebody asked for: a Deployment, a pod of its own, and the like. */
+/** A change in a top-level workload, such as a Deployment or a standalone pod. */
 export interface WorkloadHappening {
   readonly what: 'asked' | 'changed' | 'scaled' | 'deleted' | 'met' | 'lacking'
   readonly atUs: number

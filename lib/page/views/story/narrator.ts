@@ -1,4 +1,4 @@
-// Narrator: goes through what happened and remembers what a sentence needs: who led, who died when, what is not as it was asked for.
+// Turns notable changes into sentences. It tracks the context that they need: the leaders, the failures and what is still unhealthy.
 
 import type { ActionRecord, NoteRecord } from '../../../runtime/trace/index.js'
 import { hasLeft } from '../leaders.js'
@@ -37,7 +37,7 @@ export class Narrator {
   readonly #lost = new Map<string, Fate>() // What befell the leader whose successor is awaited.
   readonly #trouble = new Set<string>()
   #missedUs = Number.NEGATIVE_INFINITY // When a member first missed a leader of the store whom nothing befell.
-  #actions: ActionRecord[] = [] // Of this moment.
+  #actions: ActionRecord[] = [] // The actions within the last `togetherUs`.
   #cuts: readonly string[] = []
   #troubleUs = 0
   #consequences = 0

@@ -1,4 +1,4 @@
-// Own actors: those of a user's system (`kabuki/actors`). The page knows nothing of them but what they show and log, so it tells that.
+// Describes the actors of a user's system (`kabuki/actors`), using only the state that they show and the lines that they log.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { ActorRecord, NoteRecord, TraceRecord, VerdictRecord } from '../../../runtime/trace/index.js'

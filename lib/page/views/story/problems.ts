@@ -1,4 +1,4 @@
-// Problems: what is wrong with a cluster at one moment of its chronicle, as `kabuki status` would have said then.
+// Lists a cluster's problems at one moment, as `kabuki status` would have reported them.
 
 import type { Problem } from '../../../kubernetes/health/index.js'
 import { healthOf, type Part, problemsOf, quorum, troubleOf } from '../../../kubernetes/health/index.js'
@@ -6,7 +6,7 @@ import type { Chronicle } from '../../chronicle/index.js'
 import { hasLeft } from '../leaders.js'
 import { isOutside, machineOf } from '../naming.js'
 
-// The door passes these on from here: one that names another door is loaded whole, with the scheduler (build/page/doors.ts).
+// Re-exported from here: an index that names another index is bundled whole, scheduler included (build/page/doors.ts).
 export { healthOf, quorum, troubleOf }
 
 export function problemsAt(chronicle: Chronicle, us: number): Problem[] {

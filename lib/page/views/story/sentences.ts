@@ -1,4 +1,4 @@
-// Sentences: what happened, told in the order of time. Many alike things that happen together become one sentence.
+// Collects sentences in time order, and merges similar events that happen together into one sentence.
 
 import { duration } from '../naming.js'
 
@@ -39,7 +39,7 @@ interface Draft extends Saying {
   lastUs: number
   count: number
   readonly names: Set<string>
-  /** Of the last of them, which knows most. */
+  /** Taken from the last merged event, which has the most information. */
   text: (names: readonly string[], count: number) => string
 }
 

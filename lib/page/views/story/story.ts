@@ -1,6 +1,6 @@
-// Story: what happened in a cluster, in sentences with times.
+// A story lists what happened in a cluster as timestamped sentences.
 //
-// It hears each record once, and keeps only what one would tell of: a long story costs what happens in it, not what is known.
+// It reads each record once and keeps only notable changes, so its cost depends on their number and not on the size of the chronicle.
 
 import type { ActionRecord, MessageRecord, TraceRecord } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'
@@ -13,7 +13,7 @@ const happeningsMax = 20_000
 const forgottenShare = 0.25 // At a time.
 const togetherUs = 50_000
 const lateUs = 300_000 // A cluster that runs tells what somebody did when it is done.
-const settledUs = 1_000_000 // Of later moments records may still come.
+const settledUs = 1_000_000 // Records may still arrive for this much of the recent past.
 const finestUs = 512
 
 export class Story {
@@ -118,7 +118,7 @@ export class Story {
     this.#writtenUs = undefined
   }
 
-  /** Of writes only the first is told that a leader acknowledges. */
+  /** Reports only the first write that a new leader acknowledges. */
   #write(message: MessageRecord): Happening[] {
     const { from, sentUs, atUs } = message
     if (!isWrite(message) || this.#quietUs === undefined || sentUs < this.#quietUs) return []
@@ -132,7 +132,6 @@ export class Story {
 const isWrite = ({ kind, from, text }: MessageRecord): boolean =>
   kind === 'answer' && from.endsWith('/store') && text.startsWith('succeeded true')
 
-/** One who has heard them, in the order of time. */
 function narratorOf(happenings: readonly Happening[], wellFrom: WellFrom): Narrator {
   const narrator = new Narrator(wellFrom)
   const lastNetworks = new Map<number, Happening>()

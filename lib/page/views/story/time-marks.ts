@@ -1,4 +1,4 @@
-// Time marks: where on the time line something happened that mattered, and the moments one steps through.
+// Computes the marks on the timeline, and the moments that the user steps through.
 
 import type { Sentence } from './sentences.js'
 
@@ -7,7 +7,7 @@ export interface TimeWindow {
   readonly toUs: number
 }
 
-/** Of that length, with the moment in it; it moves only if it has to. `untilUs`: the end of all that is known. */
+/** Returns a window of `lengthUs` that contains the moment. It moves only if it has to. */
 export function windowWith(lengthUs: number, momentUs: number, known: TimeWindow, before: TimeWindow | undefined): TimeWindow {
   if (lengthUs >= known.toUs - known.fromUs) return known
   const isIn = before !== undefined && before.toUs - before.fromUs === lengthUs && momentUs >= before.fromUs && momentUs <= before.toUs

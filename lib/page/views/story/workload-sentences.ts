@@ -1,4 +1,4 @@
-// Workload sentences: what became of what somebody asked for: Deployments, pods of their own, and the pods they have.
+// Writes the sentences about workloads: Deployments and similar objects, their pods, and standalone pods.
 
 import { counted, listed } from '../naming.js'
 import type { PodHappening, WorkloadHappening } from './happenings.js'

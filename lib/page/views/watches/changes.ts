@@ -1,4 +1,4 @@
-// Changes: what has changed by a moment, by kind: of which of them a watcher has not heard yet.
+// Indexes the latest object changes by resource, to count those that a watcher has not received yet.
 
 import { matchesLabels, type Selector } from '../../../kubernetes/object/index.js'
 import { addTo } from '../../../runtime/std/index.js'
@@ -39,7 +39,7 @@ interface Change {
 export class Changes {
   revision = 0
   readonly #byResource = new Map<string, Change[]>()
-  readonly #byNode = new Map<string, Change[]>() // Of pods: each kubelet asks for its own.
+  readonly #byNode = new Map<string, Change[]>() // Pod changes, because each kubelet watches only its own node.
 
   constructor(chronicle: Chronicle, us: number) {
     for (const record of chronicle.objectRecordsAt(us)) {
@@ -58,7 +58,7 @@ export class Changes {
     return this.#byResource.get(resource)?.[0]
   }
 
-  /** Of how many that were asked for somebody has not heard who was told up to that revision, and since when. */
+  /** Counts the matching changes after `revision`, and returns the time of the oldest. */
   missedBy(question: Question, revision: number): { readonly behind: number; readonly behindSinceUs: number | undefined } {
     const { node } = question
     const changes = node === undefined ? this.#byResource.get(question.resource) : this.#byNode.get(node)

@@ -1,7 +1,7 @@
-// Watches: who watches what, and of which changes a watcher has not heard yet: read from what watchers were told.
+// Reconstructs from messages who watches what, and how far behind each watcher is.
 //
-// A watcher knows everything up to the last revision that it was told, if nothing that it asked for has changed since. Its watch is open until one
-// of both ends closes it or is down. Where messages are missing that may be one of them: so who hears no bookmarks either does not count.
+// A watcher is up to date if nothing that it watches has changed since the last revision it received. A watch is open until either end
+// closes it or goes down. The closing message may be missing from the recording, so a watch that gets no bookmarks counts as closed.
 
 import { everyField, exactField, parseFieldSelector, parseLabelSelector } from '../../../kubernetes/object/index.js'
 import { percentDecoded } from '../../../runtime/std/index.js'
@@ -29,7 +29,7 @@ export interface Watcher {
 
 export interface Watched {
   readonly resource: string
-  /** Of the newest change. */
+  /** The revision of the newest change. */
   readonly revision: number
   readonly atUs: number
   /** Those that are behind first. */
@@ -90,7 +90,7 @@ export function watchesAt(chronicle: Chronicle, us: number): Watches {
   return { revision: changes.revision, servers, watched: byResource(watchers, changes, us) }
 }
 
-/** Of what one stream told only the last: it says how far the watcher is. */
+/** Keeps only the last batch of each stream, which shows how far the watcher has got. */
 function lastOfEach(messages: readonly MessageRecord[]): MessageRecord[] {
   const last = new Map<string, Map<number, MessageRecord>>() // By watcher, and by the number of its stream.
   for (const message of messages) {
@@ -218,7 +218,7 @@ class Streams {
     else if (type === 'write') this.#sent(readEventText(text), from, atUs)
   }
 
-  /** Of an apiserver, which watches the store. */
+  /** Records the revision that an apiserver received from the store. */
   #heard(address: string, text: string): void {
     const revision = Number(storeText.exec(text)?.[1] ?? 0)
     if (revision === 0) return
@@ -304,7 +304,7 @@ const questionsMax = 10_000
 
 function questionIn(text: string): Question | undefined {
   const [, namespace = '', resource, query = ''] = opening.exec(text) ?? []
-  // Of a long one the end may be missing, which says so: clients sort their parameters.
+  // A long URL may be truncated before `watch=`, because clients sort their parameters.
   if (resource === undefined || !(/\bwatch=(?:true|1)/.test(query) || (text.includes('…') && !query.includes('limit=')))) return undefined
   const labelText = parameterOf(query, 'labelSelector')
   const fieldText = parameterOf(query, 'fieldSelector')

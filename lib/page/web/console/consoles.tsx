@@ -1,5 +1,5 @@
-// Consoles: the log of one pod and a terminal in one, below the views, where they stay while one looks at other things. They show the present,
-// whatever moment is looked at. Their code and their style are loaded when one is asked for.
+// The log and terminal panes. They stay open when the view changes, and always show the present. Their code and styles are loaded on first
+// use.
 
 import { signal, useSignal } from '@preact/signals'
 import type { Play } from '../play.js'

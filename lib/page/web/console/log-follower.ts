@@ -1,6 +1,6 @@
-// Log follower: reads a container's log from the page's server, and asks again when there may be more: after a restart, or an interruption.
+// Follows a container's log through the dashboard's server, and reconnects after a restart or an interruption.
 //
-// A tab that nobody sees lets go of its connection, since browsers have few to one server.
+// A hidden tab closes its connection, because browsers allow only a few connections per server.
 
 import { signal } from '@preact/signals'
 import { type Container, type LogLine, LogLines, logLinesMax, refusalIn } from '../../views/index.js'

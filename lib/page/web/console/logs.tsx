@@ -1,4 +1,4 @@
-// Logs: the end of a container's log, which follows. Nothing moves under somebody who has scrolled up.
+// Shows and follows the tail of a container's log. It stops scrolling while the user has scrolled up.
 
 import { useSignal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'

@@ -1,4 +1,4 @@
-// Pane: what a log and a terminal share: the pod as it is now, the choice of its container, and a size. No key in it is one of the page's.
+// The frame around a log or a terminal: the current pod, the container selector and the size. The dashboard's shortcuts are off inside it.
 
 import { useComputed, useSignal } from '@preact/signals'
 import { useRef } from 'preact/hooks'

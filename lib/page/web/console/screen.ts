@@ -1,6 +1,6 @@
-// Screen: xterm.js, which fills a box and has the colours of the page.
+// Wraps xterm.js so that it fills its box and uses the dashboard's colours.
 //
-// Guarantee: output draws characters and nothing else: it makes no link, and reaches neither the clipboard nor the title. What waits to be drawn is bounded.
+// Output can only draw characters: it cannot create links, or change the clipboard or the title. The buffer of undrawn output is bounded.
 
 import { effect } from '@preact/signals'
 import { FitAddon } from '@xterm/addon-fit'
@@ -22,7 +22,6 @@ const contrastMin = 4.5 // WCAG AA: programs choose their colours for a black sc
 const encoder = new TextEncoder()
 
 export class Screen {
-  /** Shows a sentence beside it. */
   readonly tell: (text: string) => void
   readonly #terminal: Terminal
   readonly #cleanUps: (() => void)[] = [allowXtermStyles()]

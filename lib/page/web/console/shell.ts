@@ -1,4 +1,4 @@
-// Shell: joins a screen to a shell in a container, by the WebSocket protocol of `pods/exec`: each message begins with its channel.
+// Connects a screen to a shell in a container, using the WebSocket protocol of `pods/exec`. Each message starts with its channel number.
 
 import { refusalIn, shellEndIn } from '../../views/index.js'
 import type { ConsoleProps } from './pane.js'

@@ -1,4 +1,4 @@
-// Terminal: a shell in a container, for as long as it is shown. The code of xterm.js is loaded when the first one opens.
+// A terminal that keeps a shell open in a container while it is shown. xterm.js is loaded when the first terminal opens.
 
 import { useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'

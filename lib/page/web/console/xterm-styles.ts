@@ -1,5 +1,5 @@
-// Xterm styles: xterm.js writes `<style>` elements and `style` attributes, which the page's Content-Security-Policy forbids, and takes no nonce.
-// The policy stays as it is: while a terminal is open, these writes go through the CSS Object Model, which only scripts can use.
+// xterm.js writes `<style>` elements and `style` attributes and supports no nonce, so the Content-Security-Policy would block it. While a
+// terminal is open, this module redirects those writes to the CSS Object Model, which only scripts can use. The policy stays strict.
 
 /** Until what it returns is called. Preact makes its elements by `createElementNS`, and is not concerned. */
 export function allowXtermStyles(): () => void {

@@ -1,4 +1,4 @@
-// views: the tabs of the page, in their order. The first is there with the page, the others come after it.
+// The dashboard's tabs, in order. The first is part of the main bundle, and the others are loaded lazily.
 
 import type { Source } from '../source.js'
 import { later } from './later.js'

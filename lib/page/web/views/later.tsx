@@ -1,4 +1,4 @@
-// Later: a view whose code comes after the first picture: when somebody opens it, or soon after, since the server may be gone by then.
+// Loads a view's code when the user opens it, or soon after the first render, because the server may be gone later.
 
 import { type Signal, signal } from '@preact/signals'
 import type { Play } from '../play.js'

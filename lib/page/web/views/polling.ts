@@ -1,4 +1,4 @@
-// Polling: what is not among the records is asked for again and again, while a view shows it.
+// A hook that polls for data that is not in the trace, for as long as a view shows it.
 
 import { useEffect } from 'preact/hooks'
 

@@ -1,4 +1,4 @@
-// View: one way of looking at a cluster, as a tab of the page: one file here and one line in `index.ts`.
+// A view is one tab of the dashboard. To add one, create a folder here and add a line to `index.ts`.
 
 import type { ComponentType } from 'preact'
 import type { Play } from '../play.js'

@@ -1,4 +1,4 @@
-// Experiments: one of `examples/chaos`, or one's own, with its progress and its verdict.
+// The Experiments view: runs an example from `examples/chaos` or the user's own experiment, and shows its progress and result.
 
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'

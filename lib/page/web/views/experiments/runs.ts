@@ -1,6 +1,6 @@
-// Runs of experiments: in the simulator, by a worker of this tab, and in a cluster that runs, by its main thread.
+// Runs experiments, either in a simulation worker in this tab or in the main thread of a running cluster.
 //
-// What is known of them outlives the view, so that one can watch the cluster meanwhile.
+// Their state outlives the view, so the user can watch the cluster in another view meanwhile.
 
 import { signal } from '@preact/signals'
 import type { GivenExperiment, Progress } from '../../../../proof/experiment/index.js'

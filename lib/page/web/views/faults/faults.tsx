@@ -1,4 +1,4 @@
-// Faults: those in force now, with their hits and a button that ends each; and a form for every fault of the catalogue.
+// The Faults view: lists the active faults with their hit counts and an End button, and has a form that injects any fault.
 
 import { useState } from 'preact/hooks'
 import { catalogue, type FaultKind, type FaultRecord, hitsInWords, namesOf } from '../../../../faults/index.js'

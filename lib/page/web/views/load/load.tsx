@@ -1,4 +1,4 @@
-// Load: small charts below each other over one time, with what was done to the cluster. A click goes to that moment.
+// The Load view: charts on a shared time axis, with marks for actions. A click jumps to that time.
 
 import { type Signal, useSignal } from '@preact/signals'
 import { amount, type Chart, loadOf, type Mark } from '../../../views/index.js'

@@ -1,4 +1,4 @@
-// Chain panel: what is followed, step by step.
+// The panel that lists the steps in the selected message's causal chain.
 
 import { useMemo } from 'preact/hooks'
 import { type Answered, type Chain, duration, listed, type Step, stepsOf, waitsOf } from '../../../views/index.js'
@@ -59,7 +59,6 @@ export function ChainPanel({ play, chain, pointed, onFit }: ChainProps) {
   )
 }
 
-/** Where the time of a request went. */
 function Waits({ answered: { tookUs, waits } }: { readonly answered: Answered }) {
   return (
     <section class="waits" aria-label="Latency breakdown">

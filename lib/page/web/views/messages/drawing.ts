@@ -1,4 +1,4 @@
-// Drawing: what the picture of messages shows now. It keeps the lines where they are as time goes on, and knows what is under the pointer.
+// Computes and paints the message diagram. It keeps the lanes stable as time passes, and finds the arrow under the pointer.
 
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
 import type { Chronicle } from '../../../chronicle/index.js'
@@ -25,7 +25,6 @@ const rawMax = 2_500 // Looked at anew in each frame.
 const marksMax = 300
 const reachPx = 9
 
-/** What somebody wants to see. */
 export interface Sought {
   readonly size: Size
   readonly span: Span
@@ -142,7 +141,7 @@ export class Drawing {
     pen.restore()
   }
 
-  /** Of what is followed all that is in sight, whatever else is wanted. */
+  /** Returns all visible arrows of the followed chain, ignoring the filters. */
   chainArrows(chain: Chain, { fromUs, toUs }: Span): readonly Arrow[] {
     const { places } = this.#lineup
     if (this.#followed.chain !== chain || this.#followed.places !== places)

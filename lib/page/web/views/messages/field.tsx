@@ -1,4 +1,4 @@
-// Field: where the picture of messages is drawn, with the names of its lines and what the message says that one points at.
+// The component that holds the message diagram's canvas, its lane names and the tooltip for the message under the pointer.
 
 import type { Signal } from '@preact/signals'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'

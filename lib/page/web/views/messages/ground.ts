@@ -1,4 +1,4 @@
-// Ground: where things stand in the picture of messages, in CSS pixels, and which colours they have.
+// The message diagram's geometry, in CSS pixels, and its colours.
 
 import type { Lane, Span, Topic } from '../../../views/index.js'
 
@@ -17,14 +17,13 @@ export interface Size {
 export interface Ground extends Size {
   readonly span: Span
   readonly lanes: readonly Lane[]
-  /** Of each line, from the top. */
+  /** The y position of each lane, from top to bottom. */
   readonly ys: readonly number[]
 }
 
 /** How many lines that height has room for, at most. */
 export const lanesWithin = (height: number): number => Math.max(4, Math.floor((height - headPx - footPx - groupPx) / lanePxMin))
 
-/** What those lines need. */
 export const heightOf = (lanes: readonly Lane[]): number => headPx + footPx + machinesOf(lanes) * groupPx + lanes.length * lanePxMin
 
 const machinesOf = (lanes: readonly Lane[]): number => lanes.filter((_, at) => isFirstOfMachine(lanes, at)).length

@@ -1,4 +1,4 @@
-// Hand: what pointer, wheel and fingers mean in a picture of time: to move through it, to show more or less of it, to point, to choose.
+// Translates mouse, wheel and touch input on the diagram into panning, zooming, pointing and selecting.
 
 export interface Gestures {
   /** Below 1: less time. `x`: the place that stays. */

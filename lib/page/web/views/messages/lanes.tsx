@@ -1,4 +1,4 @@
-// Lane names: who each line of the picture of messages is. One can be chosen, as on the stage.
+// The names of the diagram's lanes. A click selects the actor or machine.
 
 import { useMemo } from 'preact/hooks'
 import { actorIn, isClients, type Lane, othersInWords, othersKey } from '../../../views/index.js'

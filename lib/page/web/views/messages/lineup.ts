@@ -1,4 +1,4 @@
-// Lineup: who has a line in the picture of messages now: those that take part in the time shown. While time moves, a line stays for a while.
+// Chooses the diagram's lanes from the actors that are active in the visible range. While time runs, an idle lane stays for a while.
 
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
 import type { Chronicle } from '../../../chronicle/index.js'
@@ -16,9 +16,9 @@ import {
 } from '../../../views/index.js'
 import { heightOf, lanesWithin } from './ground.js'
 
-const staysUs = 12_000_000 // Of our time: a kubelet, which speaks every 10 s, does not come and go.
+const staysUs = 12_000_000 // In real time. It keeps the lane of a kubelet, which reports every 10 s, from flickering.
 const everyMs = 250
-const betweenMax = 5_000 // Of more messages, those that are still under way do not matter.
+const betweenMax = 5_000 // Above this count, messages still in flight are ignored.
 const triesMax = 4
 const lanesMin = 4
 

@@ -1,4 +1,4 @@
-// Message list: the messages in sight as text, for whoever does not see the picture, or wants to read.
+// Lists the visible messages as text, as an accessible alternative to the diagram.
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'

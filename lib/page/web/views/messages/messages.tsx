@@ -1,4 +1,4 @@
-// Messages: a line for each actor, an arrow for each message, and time to the right, up to the moment looked at. One message can be followed.
+// The Messages view: a lane for each actor and an arrow for each message, with time running to the right. The user can follow one message.
 
 import { useSignal } from '@preact/signals'
 import { useMemo } from 'preact/hooks'

@@ -1,4 +1,4 @@
-// Names: writes at the arrows of the picture of messages what they are, where there is room.
+// Paints labels on the diagram's arrows where there is room.
 
 import { type Arrow, labelsOf, namesOf, type Topic } from '../../../views/index.js'
 import { type Colours, endPx, footPx, type Ground, headPx, topicColour } from './ground.js'

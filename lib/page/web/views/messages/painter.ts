@@ -1,4 +1,4 @@
-// Painter: draws messages and the lines between which they go. It is told what is to be seen, and remembers nothing.
+// Stateless functions that paint the diagram's lanes and messages on a canvas.
 
 import type { GapRecord } from '../../../../runtime/trace/index.js'
 import { type Arrow, type Phase, type Segment, type Stroke, type Topic, ticksIn, tickText } from '../../../views/index.js'
@@ -7,12 +7,12 @@ import { type Colours, endPx, type Ground, headPx, topicColour, xOf } from './gr
 
 export const font = '11.5px ui-sans-serif, system-ui, sans-serif'
 export const dotPx = 2.2
-const headsMax = 400 // Of more arrows the heads would hide each other, and squares cost less.
+const headsMax = 400 // Above this count, arrowheads would overlap, so cheaper squares are drawn.
 const arrowHeadPx = 8
 const lostPx = 18 // So far before its line a lost message ends.
 const crossPx = 4
 const topicAlpha: Readonly<Record<Topic, number>> = { log: 0.8, loss: 0.55, watch: 0.9, request: 0.9, vote: 1 }
-const marksWhole = 8 // Of more, only the beginning of each is drawn: what was said matters more.
+const marksWhole = 8 // Above this count, marks are drawn as short ticks so that they do not hide messages.
 const tickPx = 64 // So much room for each time,
 const dayTickPx = 92 // and for each time of day.
 const fadedAlpha = 0.13
@@ -160,7 +160,6 @@ function addArrow(ways: Path2D, heads: Path2D, { x1, y1, x2, y2 }: Segment, isLo
   }
 }
 
-/** The one that is pointed at. */
 export function paintFocus(pen: Pen, ground: Ground, colours: Colours, arrow: Arrow): void {
   const { x1, y1, x2, y2 } = endsOf(ground, arrow)
   pen.lineWidth = 6

@@ -1,4 +1,4 @@
-// Sight: the picture of messages as it is at this moment, and what one can do in it, by hand or by keys.
+// Holds the diagram's current frame, and handles its gestures and keys.
 
 import type { Signal } from '@preact/signals'
 import type { Arrow, Chain } from '../../../views/index.js'
@@ -13,7 +13,7 @@ import { move, spanOf, zoom } from './time.js'
 export type Pointed = Signal<number | undefined>
 
 const closer = 0.25
-const keyShare = 0.1 // Of what is seen, for one press.
+const keyShare = 0.1 // The share of the visible range that one key press pans.
 
 export class Sight implements Gestures {
   chain: Chain | undefined

@@ -1,6 +1,6 @@
-// Tiles: a long time in pieces, each looked at once: which of its messages are wanted and, if all together are too many to be arrows, its picture.
+// Splits a long time range into cached tiles. Each holds its filtered messages, and a rendered image for when there are too many arrows.
 //
-// Guarantee: what a frame costs grows with what is seen and new, not with what is known.
+// The cost of a frame depends on what is visible and new, not on the size of the recording.
 
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
 import type { Chronicle } from '../../../chronicle/index.js'

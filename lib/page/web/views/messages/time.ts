@@ -1,4 +1,4 @@
-// Time: how much of it the picture of messages shows, and up to when.
+// Computes, zooms and pans the time range that the message diagram shows.
 
 import type { Span } from '../../../views/index.js'
 import type { Play } from '../../play.js'

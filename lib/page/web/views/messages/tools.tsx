@@ -1,4 +1,4 @@
-// Message tools: what the picture of messages shows: which topics, whose, how much time.
+// The message diagram's toolbar: filters by topic, text and actor, and the zoom.
 
 import type { Signal } from '@preact/signals'
 import { chainOf, duration, makerOf, nearest, stepsOf, type Topic, topics, type Wish } from '../../../views/index.js'
@@ -86,7 +86,6 @@ function seek(play: Play, wish: Wish): void {
 
 const foundPlace = 0.1 // So much of the picture is to the right of it.
 
-/** Follows the request that made it. */
 export function followObject(play: Play, name: string): void {
   const maker = makerOf(play.chronicle, name)
   const chain = maker && chainOf(play.chronicle, maker.id)

@@ -1,4 +1,4 @@
-// Object details: what an object is, what is said of it and what became of it; and what one may do with it.
+// The details panel for an object: its fields, conditions, events, history and actions.
 
 import { useSignal } from '@preact/signals'
 import { useMemo } from 'preact/hooks'

@@ -1,4 +1,4 @@
-// Objects: the API's objects at the moment looked at, as a tree; beside it what the chosen one is, and what became of it.
+// The Objects view: a tree of the API objects at the displayed time, next to the details of the selected one.
 
 import { signal, useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
@@ -116,7 +116,6 @@ interface EmptyProps {
   readonly wanted: Wanted
 }
 
-/** Why there is no line, and what to do. */
 function Empty({ play, us, objects, wanted }: EmptyProps) {
   const isSearch = wanted.search.trim() !== ''
   const isHidden = rowsOf(objects, { ...wanted, namespace: scopes.all }).length > 0
@@ -167,7 +166,6 @@ interface TreeProps {
   readonly rows: readonly Row[]
   readonly us: number
   readonly chosen: string | undefined
-  /** What stands there when nothing does. */
   readonly empty: ComponentChildren
   readonly fold: (id: string, isOpen: boolean) => void
 }

@@ -1,4 +1,4 @@
-// Workload: the buttons that scale and restart one, for the kinds that kubectl does it to.
+// The Scale and Restart buttons, for the kinds that kubectl can scale and restart.
 
 import { useEffect, useState } from 'preact/hooks'
 import type { TracedObject } from '../../../../runtime/trace/index.js'

@@ -1,4 +1,4 @@
-// Campaigns: each election vote by vote: who stood, whom it asked, who said yes or no and why, and when it was decided.
+// Lists the elections vote by vote: the candidate, each member's response with its reason, and the outcome.
 
 import { type Ballot, type Campaign, campaignsIn, counted, duration, memberName, type Round } from '../../../views/index.js'
 import { useCalm } from '../../calm.js'
@@ -16,7 +16,7 @@ export function Campaigns({ play }: { readonly play: Play }) {
   const newest = campaigns.at(-1)
   if (newest === undefined) return <p class="soft">No election was recorded before this time.</p>
   const told = campaigns.filter(campaign => !isUnderWay(campaign)).slice(-shownMax)
-  // Of rivals it is the winner that one asks for.
+  // If there were several candidates, show the winner first.
   const first = newest.outcome === 'open' ? told.find(one => one === newest) : (told.findLast(one => one.outcome === 'elected') ?? newest)
   const others = told.filter(one => one !== first).reverse()
   return (

@@ -1,5 +1,5 @@
-// Course: how the ring moves through time. A message flies for less than a millisecond and a timeout lasts for hundreds, so no one speed shows
-// both: time is slow while a message flies, and faster between them.
+// Controls the speed of time in the Raft view. A message takes under a millisecond and a timeout takes hundreds, so time runs slowly while
+// a message is in flight and faster in between.
 
 import type { Chronicle } from '../../../chronicle/index.js'
 import { type RingMessage, ringAt, stepBeside, type TourProgress, tourAt } from '../../../views/index.js'
@@ -8,7 +8,7 @@ import type { Course } from '../../play.js'
 /** Where a course ends; undefined: that is not known yet, or it never does. */
 type Goal = (us: number) => number | undefined
 
-/** Of their time in one millisecond of ours, while nothing flies. */
+/** Cluster microseconds per real millisecond while no message is in flight. */
 const quietUsPerMs = 110
 /** So long a message is in sight: what says more takes longer to read. */
 const flightMs: Readonly<Record<RingMessage['kind'], number>> = {

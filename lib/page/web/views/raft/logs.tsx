@@ -1,5 +1,4 @@
-// Logs: the end of each member's log, one below the other: each entry with the term in which it was written, and a mark after the last one that
-// the member knows to be committed.
+// Shows the tail of each member's log, with each entry's term and a mark after the last entry that the member knows to be committed.
 
 import type { Ring, RingMember } from '../../../views/index.js'
 

@@ -1,4 +1,4 @@
-// Places: where the members of the ring stand in a box, and where the words of each message are on their way.
+// Computes the positions of the ring's members and of the labels of messages in flight.
 
 export interface Point {
   readonly x: number

@@ -1,4 +1,4 @@
-// Raft: how the store's members agree, and why one of them leads: the ring at the moment looked at, a sentence for each step, and the logs.
+// The Raft view: the ring of store members at the displayed time, a sentence for each step, and the logs.
 
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import type { Action } from '../../../actions/index.js'
@@ -58,7 +58,7 @@ function useStepper(play: Play): Stepper {
       play.letGo()
     }
   }, [stepper])
-  // Of a playground that stands still it is not known yet what is under way.
+  // A paused playground must run slightly ahead to learn which messages are in flight.
   const { pace } = play.source
   const stands = pace?.isThere === true && play.speed.value === 0 && play.heldUs.value === undefined
   useEffect(() => (stands ? play.hold() : undefined), [stands])
@@ -119,7 +119,6 @@ const Sign = ({ path }: { readonly path: string }) => (
   </svg>
 )
 
-/** What the tour leaves out. */
 function More({ play, unknown }: { readonly play: Play; readonly unknown: string }) {
   const isPlayground = play.source.kind === 'playground'
   return (

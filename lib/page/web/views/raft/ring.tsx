@@ -1,4 +1,4 @@
-// Ring: the members of the store in a circle, each with its timeout running down around it, and the messages that are on their way between them.
+// Draws the store members in a circle, with their election timers and the messages in flight between them.
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Action } from '../../../actions/index.js'
@@ -87,7 +87,7 @@ const sideOf = ({ x, y }: Point, { width, height }: Size): string =>
 interface SeatProps {
   readonly member: RingMember
   readonly point: Point
-  /** Of its timer, as a share of the whole circle. */
+  /** The time left on the timer, as a share of the full circle. */
   readonly left: number
   readonly caption: string
   readonly classes: string

@@ -1,4 +1,4 @@
-// Stepper: what the ring's buttons and keys do with time: one message back, one on, or on and on.
+// Handles the Raft view's buttons and keys: step back, step forward, play and pause.
 
 import type { Action } from '../../../actions/index.js'
 import { stepBeside } from '../../../views/index.js'

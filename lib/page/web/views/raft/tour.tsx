@@ -1,4 +1,4 @@
-// Tour: the box below the ring that leads through the playground's first minute. What it says and offers is decided in `views/tour.ts`.
+// The box below the ring that shows the tour. Its text and actions come from lib/page/views/raft/tour.ts.
 
 import { useEffect, useRef } from 'preact/hooks'
 import type { TourOffer, TourProgress, TourStop } from '../../../views/index.js'

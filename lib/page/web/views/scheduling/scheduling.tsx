@@ -1,4 +1,4 @@
-// Scheduling: a pod's way to its node as a bill: what each plugin says of each node, and what it comes to.
+// The Scheduling view: a table of each plugin's result for each node, with the total scores.
 
 import { type Account, accountOf, brief, type Candidate, lastScheduled, type PluginResult, type PluginRow } from '../../../views/index.js'
 import { useCalm } from '../../calm.js'

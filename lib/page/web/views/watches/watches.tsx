@@ -1,4 +1,4 @@
-// Watches: for each kind of object who watches it, those that have not heard of everything first.
+// The Watches view: lists the watchers of each resource, starting with those that are behind.
 
 import { useSignal } from '@preact/signals'
 import { counted, duration, isStuck, isUnserved, type Watched, type Watcher, watchesAt } from '../../../views/index.js'
