@@ -1,4 +1,4 @@
-// Arguments: what the words of a command line may be, and what is said of those that are not. Every command loads this: it loads little.
+// Parsers for command-line values, and the options that many commands share. Every command loads this file, so it imports little.
 
 import { InvalidArgumentError, Option } from 'commander'
 import { dataDirDefault } from '../lib/cluster/index.js'
@@ -15,10 +15,10 @@ import { formatDuration, parseDuration } from '../lib/runtime/std/index.js'
 import { isServiceRange, rangeForm } from './settings/service-range.js'
 
 const dayMs = 86_400_000
-/** What a timer can wait for: 2^31 ms. */
+/** The longest delay of a timer is 2^31 ms. */
 export const timerMsMax = 24 * dayMs
 
-/** How far the clock can be moved at a time: ten years. */
+/** The clock advances by at most ten years at a time. */
 export const advanceMsMax = 3_650 * dayMs
 
 export const count = (least: number, most: number) => (text: string) => {
@@ -45,45 +45,45 @@ export const duration =
 
 export const odd = (text: string): number => {
   const value = count(1, 7)(text)
-  if (value % 2 === 0) throw new InvalidArgumentError('an odd number: a store needs a majority')
+  if (value % 2 === 0) throw new InvalidArgumentError('an odd number, because the store needs a majority')
   return value
 }
 
-/** Of a file or directory. `"$UNSET"` is none, and would mean the current directory. */
+/** Rejects the empty string: an unset shell variable would otherwise mean the current directory. */
 export const filePath = (text: string): string => {
-  if (text === '') throw new InvalidArgumentError('the name of a file or directory')
+  if (text === '') throw new InvalidArgumentError('a file or directory name')
   return text
 }
 
-/** They are values of labels. */
 export const httpUrl = (text: string): string => {
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:') throw new InvalidArgumentError('a URL that begins with http:// or https://')
-  if (url.username !== '' || url.password !== '') throw new InvalidArgumentError('a URL without a user: send a header Authorization')
+  if (url.username !== '' || url.password !== '')
+    throw new InvalidArgumentError('a URL without credentials; send an Authorization header instead')
   return url.href
 }
 
-/** As upstream's kubelet takes them: `a:1,b:2`. */
+/** Parses `a:1,b:2`, as upstream's kubelet does. */
 export const httpHeaders = (text: string, before: readonly string[] = []): readonly string[] => {
   const lines = text.split(',')
-  if (!lines.every(line => /^ *[\w!#$%&'*+.^`|~-]+ *:[ -~]*$/.test(line))) throw new InvalidArgumentError('name:value, with commas between')
+  if (!lines.every(line => /^ *[\w!#$%&'*+.^`|~-]+ *:[ -~]*$/.test(line)))
+    throw new InvalidArgumentError('comma-separated name:value pairs')
   return [...before, ...lines]
 }
 
 export const zones = (text: string): readonly string[] => {
   const names = text.split(',')
   if (!names.every(name => /^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/.test(name)))
-    throw new InvalidArgumentError('names of letters and digits, with commas between: a,b,c')
+    throw new InvalidArgumentError('comma-separated names of letters and digits, such as a,b,c')
   return names
 }
 
-/** Of services. */
 export const serviceRange = (text: string): string => {
   if (!isServiceRange(text)) throw new InvalidArgumentError(rangeForm)
   return text
 }
 
-/** A machine's name says enough. */
+/** A machine's name stands for the store member on it. */
 export const memberAddress = (name: string): string => (name.includes('/') ? name : `${name}/store`)
 export const memberAddresses = (text: string): readonly string[] => text.split(',').map(memberAddress)
 export const newMembers = (text: string): readonly string[] | number => (/^\d+$/.test(text) ? count(0, 7)(text) : memberAddresses(text))
@@ -91,30 +91,30 @@ export const newMembers = (text: string): readonly string[] | number => (/^\d+$/
 // Options that many commands have ---------------------------------------------------------------------
 
 export const dataDir = (): Option =>
-  new Option('--data-dir <directory>', 'where the cluster keeps its data').argParser(filePath).default(dataDirDefault)
-/** Shown as people write it. */
+  new Option('--data-dir <directory>', 'the cluster’s data directory').argParser(filePath).default(dataDirDefault)
+/** A duration option whose default appears in the help as `5m`, not in milliseconds. */
 export const length = (flags: string, description: string, defaultMs: number): Option =>
   new Option(flags, description).argParser(duration()).default(defaultMs, formatDuration(defaultMs))
-export const output = (): Option => new Option('-o, --output <format>', 'how to print').choices(['text', 'json']).default('text')
+export const output = (): Option => new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text')
 
-/** What each does with a connection; the compiler sees to it that all are here. */
+/** How each proxy mode picks an endpoint. */
 export const proxyModes: Readonly<Record<ProxyMode, string>> = {
-  userspace: 'each endpoint in turn, and the next if one does not answer',
-  iptables: 'one endpoint by chance; if it is dead, the connection fails',
-  'ipvs-rr': 'each endpoint in turn; if it is dead, the connection fails',
+  userspace: 'round robin; tries the next endpoint if one does not respond',
+  iptables: 'a random endpoint; the connection fails if it is down',
+  'ipvs-rr': 'round robin; the connection fails if the endpoint is down',
   'ipvs-lc': 'the endpoint with the fewest connections',
-  'ipvs-dh': 'always the same endpoint for an address that is dialled',
+  'ipvs-dh': 'always the same endpoint for a destination address',
   'ipvs-sh': 'always the same endpoint for a client'
 }
 
-/** Of features or of API versions, as kube-apiserver takes them. */
+/** Parses feature gates or API versions in kube-apiserver's syntax. */
 export const switches =
   (example: string, unsaid?: 'true') =>
   (text: string): Switches => {
     try {
       return switchesOf(text, unsaid)
     } catch {
-      throw new InvalidArgumentError(`names with true or false, and commas between: ${example}=true`)
+      throw new InvalidArgumentError(`comma-separated name=true or name=false pairs, such as ${example}=true`)
     }
   }
 

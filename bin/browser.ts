@@ -1,4 +1,4 @@
-// Browser: opens a page where somebody sits who can see it.
+// Opens a URL in the user's browser, if there is a screen to show it on.
 
 import { spawn } from 'node:child_process'
 
@@ -10,7 +10,7 @@ export interface Seat {
 
 const seatHere = (): Seat => ({ environment: process.env, platform: process.platform, isTerminal: process.stdout.isTTY === true })
 
-/** Whether one was asked for. Nobody waits for it; where there is none, nothing happens. */
+/** Returns whether it tried to start a browser. It does not wait, and ignores failures. */
 export function openBrowser(url: string): boolean {
   const command = browserOf(url, seatHere())
   if (command === undefined) return false
@@ -21,12 +21,12 @@ export function openBrowser(url: string): boolean {
   return true
 }
 
-/** The command that opens it. None without a terminal, on a machine one is logged in to from elsewhere, or where Linux has no screen. */
+/** The command that opens the URL. Undefined without a terminal, over SSH, or on Linux without a display. */
 export function browserOf(url: string, seat: Seat): readonly [program: string, ...args: string[]] | undefined {
   const { DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION } = seat.environment
   if (!seat.isTerminal || SSH_CONNECTION) return undefined
   if (seat.platform === 'darwin') return ['open', url]
-  // `start` would have a shell read the address.
+  // `start` would pass the URL through a shell.
   if (seat.platform === 'win32') return ['rundll32', 'url.dll,FileProtocolHandler', url]
   return DISPLAY || WAYLAND_DISPLAY ? ['xdg-open', url] : undefined
 }

@@ -1,5 +1,5 @@
-// cluster-process: a cluster in a process of its own, for startCluster. It ends with whoever started it, however that ends: its standard
-// input is a pipe that the system closes.
+// Runs a cluster in its own process for startCluster. It exits whenever its parent does, because the operating system then closes
+// the pipe that is its standard input.
 
 import { Cluster, ClusterStopped } from '../lib/cluster/index.js'
 import { isInner, joinOuter } from '../lib/cluster/namespaces/index.js'

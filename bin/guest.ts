@@ -1,10 +1,10 @@
-// Guest: a program of the user's in this terminal, that finds a cluster by KUBECONFIG.
+// Runs a user's program in this terminal, with KUBECONFIG pointing at the cluster.
 
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { writeError } from './output.js'
 
-/** Its exit code, as shells have it. Rejects if it cannot be started. */
+/** Resolves to the exit code as a shell would report it. Rejects if the program cannot start. */
 export function runGuest(program: string, args: readonly string[], kubeconfig: string): Promise<number> {
   const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, KUBECONFIG: kubeconfig } })
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal))
@@ -14,9 +14,9 @@ export function runGuest(program: string, args: readonly string[], kubeconfig: s
   })
 }
 
-/** The same for `kabuki up -- PROGRAM`: one that cannot be started is told of, and has 127. */
+/** For `kabuki up -- PROGRAM`: if the program cannot start, prints why and resolves to 127. */
 export const attend = ([program = '', ...args]: readonly string[], kubeconfig: string): Promise<number> =>
   runGuest(program, args, kubeconfig).catch((error: NodeJS.ErrnoException) => {
-    writeError(`kabuki: ${program} did not start: ${error.code === 'ENOENT' ? 'there is no such program' : error.message}\n`)
+    writeError(`kabuki: ${program} did not start: ${error.code === 'ENOENT' ? 'command not found' : error.message}\n`)
     return 127
   })

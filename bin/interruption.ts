@@ -1,5 +1,5 @@
-// Interruption: Ctrl-C, SIGTERM, and a terminal that is closed. The first asks the command to end what it began; the second ends the
-// process at once, and whatever is temporary goes with it.
+// Handles Ctrl-C, SIGTERM and a closed terminal. The first signal asks the command to clean up. The second exits at once, and
+// temporary files are removed.
 
 import { constants } from 'node:os'
 
@@ -12,12 +12,12 @@ export class Interruption {
     for (const name of signals) process.on(name, () => this.#interrupted(128 + constants.signals[name]))
   }
 
-  /** Aborted by the first. */
+  /** Aborted by the first signal. */
   get signal(): AbortSignal {
     return this.#asked.signal
   }
 
-  /** A command that fails for it ends with this code, as shells have it; one that ends well says so itself. */
+  /** Sets the exit code that shells use for the signal. A command that stops cleanly overrides it. */
   #interrupted(exitCode: number): void {
     process.exitCode = exitCode
     if (this.#asked.signal.aborted) process.exit()

@@ -1,4 +1,4 @@
-// janitor-process: makes the data directory of a cluster that was killed one that its user can remove (lib/cluster/namespaces/janitor.ts).
+// Makes a killed cluster's data directory removable by its user (lib/cluster/namespaces/janitor.ts).
 
 import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -8,5 +8,5 @@ const dataDir = process.argv[2] as string
 const passesMax = 20
 const pauseMs = 100
 
-// Containers may write until they have died: it goes on until a pass after the first finds nothing.
+// Containers may write until they die, so repeat until a pass after the first finds nothing.
 for (let pass = 0; pass < passesMax && existsSync(dataDir) && (yieldDirectories(dataDir) || pass === 0); pass++) await sleep(pauseMs)

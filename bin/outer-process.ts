@@ -1,4 +1,4 @@
-// outer-process: what startCluster runs for real containers. It starts cluster-process in namespaces of its own, and relays for it.
+// startCluster runs this for real containers. It starts cluster-process in new namespaces and relays its traffic.
 
 import { startInner } from '../lib/cluster/namespaces/index.js'
 import type { Told } from '../lib/testing/index.js'

@@ -1,21 +1,20 @@
-// Output: what commands print, and how they fail. Nobody has to read it to its end: `kabuki up | head -3` closes the pipe, and the cluster goes on.
-//
-// All text leaves through `write` or `writeError`, so that nothing a user wrote can command the terminal of another.
+// Prints output and errors. A closed pipe is not an error: after `kabuki up | head -3` the cluster keeps running.
+// All text goes through `write` or `writeError`, so that text from one user cannot control another user's terminal.
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import { folded, printable } from '../lib/runtime/std/index.js'
 
-const widthDefault = 80 // Some terminals have none.
+const widthDefault = 80 // Some terminals report no width.
 const unread = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO: the terminal is gone.
 
 export const write = (text: string): void => void process.stdout.write(printable(text))
 export const writeError = (text: string, written?: () => void): void => void process.stderr.write(printable(text), written)
 
-/** Ends the process once all that was printed has left it. */
+/** Exits once all output is flushed. */
 export const exitWhenWritten = (): void => void process.stdout.write('', () => writeError('', () => process.exit()))
 
-/** To be called once, before anything is printed. */
+/** Call this once, before anything is printed. */
 export function forgiveReaders(): void {
   process.stderr.on('error', () => undefined)
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
@@ -25,41 +24,40 @@ export function forgiveReaders(): void {
   })
 }
 
-/** Commands that a text names as the user's shell finds them: what `npx` or `npm start` started is not on the PATH. */
+/** Adds `npx` to suggested commands if `npx` or `npm start` started kabuki, because it is then not on the PATH. */
 export const asStarted = (text: string): string =>
   /^kabuki\b|kabuki\.js up/.test(process.env.npm_lifecycle_script ?? '') ? text.replace(/(`|^ +)kabuki (?=[a-z])/gm, '$1npx kabuki ') : text
 
-/** Why a command failed, on stderr. A terminal gets lines that fit; through a pipe it is one, to be searched. */
+/** Prints an error on stderr: wrapped on a terminal, and unwrapped in a pipe so that it can be searched. */
 export function fail(error: unknown, told?: () => void): void {
   const text = printable(asStarted(`kabuki: ${failureText(error)}`))
   writeError(`${process.stderr.isTTY ? folded(text, process.stderr.columns || widthDefault) : text}\n`, told)
 }
 
-/** What is wrong with the words of a command line. */
+/** Rewords commander's message about an invalid value. */
 export const usageFault = (text: string): string =>
   text.replace(/ is invalid( for argument '[^']*')?\. (?=[a-z])/, ' is invalid$1: expected ')
 
-/** Why a file could not be read. */
 export const unreadable = (file: string, error: unknown): string =>
   (error as NodeJS.ErrnoException).code === 'ENOENT' ? `${file} does not exist` : failureText(error)
 
-/** One sentence. The system's own (`ENOENT: no such file or directory, open 'x'`) says neither what is missing nor what to do. */
+/** Describes an error in one sentence. Node's own text (`ENOENT: no such file or directory, open 'x'`) does not say what to do. */
 export function failureText(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   const { code, path: file, dest = file, message } = error as NodeJS.ErrnoException & { readonly dest?: string }
-  if (code === 'ENOSPC') return `no space is left${dest === undefined ? '' : ` for ${dest}`}: make some, or name another place`
+  if (code === 'ENOSPC') return `no space left${dest === undefined ? '' : ` for ${dest}`}: free some space or choose another location`
   if (code === undefined || dest === undefined) return message
   const directory = path.dirname(dest)
   switch (code) {
     case 'ENOENT':
-      return existsSync(directory) ? `${dest} does not exist` : `the directory ${directory} does not exist: make it, or name another`
+      return existsSync(directory) ? `${dest} does not exist` : `the directory ${directory} does not exist: create it or choose another`
     case 'EISDIR':
-      return `${dest} is a directory, where a file belongs`
+      return `${dest} is a directory, not a file`
     case 'ENOTDIR':
-      return `a part of ${dest} is a file, where a directory belongs`
+      return `part of the path ${dest} is a file, not a directory`
     case 'EACCES':
     case 'EPERM':
-      return `this user may not use ${dest}: name another, or change its rights`
+      return `permission denied for ${dest}: change its permissions or choose another path`
     default:
       return message
   }

@@ -1,4 +1,4 @@
-// Progress: what a long command says of itself on stderr: one line, written over, on a terminal; plain lines now and then elsewhere.
+// Shows a long command's progress on stderr: one updating line on a terminal, and occasional plain lines elsewhere.
 
 import { fitted, printableLine } from '../lib/runtime/std/index.js'
 import { writeError } from './output.js'
@@ -9,10 +9,10 @@ const widthDefault = 80
 export class Progress {
   #toldMs = performance.now()
 
-  /** Shown at once on a terminal, as much as fits in a line; else at most every 10 s. */
+  /** On a terminal the text appears at once, cut to one line. Elsewhere it prints at most every 10 s. */
   tell(text: string): void {
     if (process.stderr.isTTY) {
-      // A line that wraps cannot be written over. The last column stays free: some terminals wrap at it.
+      // A wrapped line cannot be overwritten. The last column stays free, because some terminals wrap there.
       process.stderr.write(`\r\x1b[K${fitted(printableLine(text), (process.stderr.columns || widthDefault) - 1)}`)
       return
     }

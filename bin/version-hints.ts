@@ -1,4 +1,4 @@
-// Version hints: a cluster in the foreground says which version its clients need, once for each version.
+// Prints which Kubernetes version the clients of a foreground cluster need, once for each version.
 
 import type { Cluster } from '../lib/cluster/index.js'
 import { versionHint } from '../lib/kubernetes/health/index.js'

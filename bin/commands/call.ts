@@ -1,4 +1,4 @@
-// call: one request of a command to the running cluster.
+// Sends one request to the running cluster and prints the result.
 
 import { kabukiCommand, located } from '../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../lib/io/control/node/index.js'
@@ -11,7 +11,8 @@ export interface CommandOptions {
 
 const timeoutMsDefault = 15_000
 
-export const notRunning = (dataDir: string): string => `no cluster runs on ${dataDir}: \`${kabukiCommand('up', dataDir)}\` starts one`
+export const notRunning = (dataDir: string): string =>
+  `no cluster is running in ${dataDir}: start one with \`${kabukiCommand('up', dataDir)}\``
 
 export async function call<R>({ dataDir }: CommandOptions, method: string, params: unknown, timeoutMs = timeoutMsDefault): Promise<R> {
   try {

@@ -1,4 +1,4 @@
-// kabuki check: whether a recorded history, from anywhere, is what a store or registers promise.
+// `kabuki check` checks a recorded history from any source against the guarantees for its kind.
 
 import { createReadStream, existsSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -33,7 +33,7 @@ export interface CheckOptions {
 
 const exitCodes = { passed: 0, violated: 1, unknown: 3 } as const
 const badInput = 2
-const linesMax = 200 // Of the smallest history; more is in the page, and in JSON.
+const linesMax = 200 // Limits the smallest history in text output; JSON has all of it.
 
 export async function check(file: string, options: CheckOptions): Promise<void> {
   const decoded = await read(file)
@@ -54,7 +54,7 @@ export async function check(file: string, options: CheckOptions): Promise<void> 
 }
 
 async function read(file: string): Promise<Decoded | string> {
-  if (file !== '-' && !existsSync(file)) return 'there is no such file'
+  if (file !== '-' && !existsSync(file)) return 'no such file'
   const decoder = new HistoryDecoder()
   try {
     const input = Readable.from(textOf(file === '-' ? process.stdin : createReadStream(file)))
@@ -68,7 +68,7 @@ async function read(file: string): Promise<Decoded | string> {
   return decoder.finish()
 }
 
-/** As an editor or a shell saved it, but piece by piece: a history may be longer than a string can be. */
+/** Decodes in chunks, because a history may exceed the maximum string length. The first chunk decides the encoding. */
 async function* textOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
   for await (const piece of pieces) {
@@ -78,7 +78,7 @@ async function* textOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<string
   yield decoder?.decode() ?? ''
 }
 
-/** Undefined: of what clients of an API saw a part says little, and its violations name what contradicts each other. */
+/** API histories are not shrunk: a subset says little, and their violations already name the conflicting requests. */
 function shrink(decoded: Decoded, { violations }: HistoryVerdict): Decoded | undefined {
   const [first] = violations
   if (first === undefined || decoded.kind === 'api') return undefined
@@ -119,7 +119,7 @@ function text(decoded: Decoded, { verdict, violations, unknown }: HistoryVerdict
   if (unknown !== undefined) lines.push('', `undecided: ${unknown}`)
   if (shrunk !== undefined) {
     const smallest = linesOf(shrunk)
-    lines.push('', `the smallest history found that breaks it (${smallest.length} lines, as a file for kabuki check):`)
+    lines.push('', `smallest failing history found (${smallest.length} lines, valid input for kabuki check):`)
     lines.push(...smallest.slice(0, linesMax))
     if (smallest.length > linesMax) lines.push(`... ${smallest.length - linesMax} more: -o json has all of them`)
   }

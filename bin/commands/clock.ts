@@ -1,4 +1,4 @@
-// kabuki clock: moves or scales the cluster's time.
+// `kabuki clock` advances the cluster's time or changes its speed.
 
 import { advance, type ClockParams } from '../../lib/cluster/index.js'
 import { formatDuration } from '../../lib/runtime/std/index.js'
@@ -17,7 +17,7 @@ export async function clock({ scale }: { readonly scale: number }, options: Comm
   tell(await call<ClockAnswer>(options, 'clock', { scale }), options)
 }
 
-/** Ctrl-C leaves the time where it has come to. */
+/** Ctrl-C stops the clock advance at the time it has reached. */
 export async function advanceClock(advanceMs: number, options: CommandOptions): Promise<void> {
   const { signal } = new Interruption()
   const progress = new Progress()

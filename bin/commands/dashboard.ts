@@ -1,11 +1,11 @@
-// kabuki dashboard: where the page of a running cluster is; opens it where there is somebody to look at it.
+// `kabuki dashboard` prints the URL of a running cluster's dashboard, and opens it in a browser if possible.
 
 import { openBrowser } from '../browser.js'
 import { type CommandOptions, call, print } from './call.js'
 
 const startTimeoutMs = 30_000
 
-/** What serves the page starts with the first who asks for it. */
+/** The dashboard's server starts on the first request. */
 export const pageOf = (options: CommandOptions): Promise<{ readonly page: string; readonly ticket: string }> =>
   call(options, 'page', {}, startTimeoutMs)
 

@@ -1,4 +1,4 @@
-// kabuki demo: a temporary cluster, and what it does when it is used and broken, step by step. It ends by itself.
+// `kabuki demo` starts a temporary cluster, deploys to it, breaks it step by step, and exits.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { answerControl, Cluster, versionInEnvironment } from '../../lib/cluster/index.js'
@@ -42,16 +42,16 @@ const say = (text: string): void => write(`${text}\n`)
 
 export async function demo(): Promise<void> {
   const startedMs = performance.now()
-  say('Starting a cluster of 3 store members, a control plane and 3 worker machines.')
-  say('Every component is an actor in a thread of its own.')
+  say('Starting a cluster with 3 store members, a control plane and 3 worker nodes.')
+  say('Every component is an actor in its own thread.')
   const { signal } = new Interruption()
   const cluster = await Cluster.start({ kubernetesVersion: versionInEnvironment() ?? latestVersion, nodeGraceMs, signal })
-  // What is under way fails with its cluster; that is no news to who asked for it.
+  // After Ctrl-C, pending requests fail with the cluster. Exit without reporting them.
   void cluster.ended.then(() => signal.aborted && process.exit())
   try {
     await cluster.ready()
     say(
-      `  It serves Kubernetes ${cluster.shape.kubernetesVersion} at ${cluster.apiUrl} after ${Math.round(performance.now() - startedMs)} ms.`
+      `  Kubernetes ${cluster.shape.kubernetesVersion} is ready at ${cluster.apiUrl} after ${Math.round(performance.now() - startedMs)} ms.`
     )
     await journey(cluster, new Client(cluster.kubeconfig))
   } finally {
@@ -59,12 +59,12 @@ export async function demo(): Promise<void> {
   }
   say(
     asStarted(`
-The store's leader, the apiserver and a machine were killed, and the cluster
-went on. It is stopped now, and its data are gone. Try next:
-  kabuki up                  start a cluster that stays
-  kabuki dashboard           watch it in your browser, and break it there
-  kabuki chaos run --check   break it at random, and check its API
-  kabuki playground          play a cluster in your browser, in slow motion`)
+The store's leader, the API server and a machine were killed, and the cluster
+kept working. It is now stopped and its data is deleted. Try next:
+  kabuki up                  start a cluster that keeps running
+  kabuki dashboard           watch it and inject faults in your browser
+  kabuki chaos run --check   inject random faults and check the API
+  kabuki playground          run a cluster in your browser, in slow motion`)
   )
   process.exit(0)
 }
@@ -78,23 +78,23 @@ async function journey(cluster: Cluster, client: Client): Promise<void> {
   say('\nExposing it through a NodePort:')
   const created: KubernetesObject = await client.create(service)
   const { nodePort } = created.spec.ports[0]
-  await timed(`http://127.0.0.1:${nodePort} answers`, () => page(nodePort))
+  await timed(`http://127.0.0.1:${nodePort} responds`, () => page(nodePort))
 
-  say('\nKilling the leader of the store, with its power:')
+  say('\nCutting the power of the store’s leader:')
   const leader = (await status(cluster)).leaders.store as string
   await wreak(cluster, { action: 'kill', targets: [leader], power: true })
-  await timed('a write succeeds again, by the new leader', () => annotated(client))
+  await timed('writes succeed again under a new leader', () => annotated(client))
 
-  say('\nKilling the apiserver:')
+  say('\nKilling the API server:')
   await wreak(cluster, { action: 'kill', targets: ['control-0/apiserver'] })
-  await timed('it answers again', () => eventually('the API', async () => (await client.request('GET', '/readyz')) === 'ok'))
+  await timed('it responds again', () => eventually('the API', async () => (await client.request('GET', '/readyz')) === 'ok'))
 
   const [pod] = await client.list('v1', 'Pod', { namespace: 'default' })
   const victim = pod?.spec.nodeName as string
-  say(`\nKilling machine ${victim}: its node becomes NotReady, its pods move:`)
+  say(`\nKilling machine ${victim}: its node becomes NotReady and its pods move:`)
   await wreak(cluster, { action: 'kill', targets: [victim], stayDown: true })
   await timed('3 pods run on the other machines', () => moved(client, victim))
-  await timed('the page still answers', () => page(nodePort))
+  await timed('the web page still loads', () => page(nodePort))
   await wreak(cluster, { action: 'resume', targets: [victim] })
   await timed(`${victim} is Ready again`, () => ready(client, victim))
   client.close()
@@ -114,11 +114,11 @@ async function wreak(cluster: Cluster, params: Fault): Promise<void> {
 const status = (cluster: Cluster): Promise<{ leaders: Record<string, string> }> =>
   answerControl(cluster, { method: 'status', params: {} }) as Promise<{ leaders: Record<string, string> }>
 
-/** Whatever fails meanwhile is not so yet. */
+/** Polls until the condition holds. An error counts as "not yet". */
 async function eventually(what: string, isSo: () => Promise<boolean>, timeoutMs = 60_000): Promise<void> {
   const untilMs = performance.now() + timeoutMs
   while (!(await isSo().catch(() => false))) {
-    if (performance.now() > untilMs) throw new Error(`${what}: not so after ${timeoutMs / 1000} s`)
+    if (performance.now() > untilMs) throw new Error(`timed out waiting for ${what} after ${timeoutMs / 1000} s`)
     await sleep(20)
   }
 }
@@ -132,7 +132,7 @@ async function page(port: number): Promise<void> {
       say(`  ${(/<h1>(.*?)<\/h1>/.exec(text)?.[1] ?? text.slice(0, 80)).trim()}`)
       return
     }
-    if (performance.now() > untilMs) throw new Error(`no page on port ${port}`)
+    if (performance.now() > untilMs) throw new Error(`nginx did not respond on port ${port}`)
   }
 }
 
@@ -147,7 +147,7 @@ const isTrue = ({ status }: KubernetesObject, type: string): boolean =>
   status?.conditions?.some((condition: { type: string; status: string }) => condition.type === type && condition.status === 'True') === true
 
 const moved = (client: Client, victim: string): Promise<void> =>
-  eventually('the move', async () => {
+  eventually('the pods to move', async () => {
     const pods = await client.list('v1', 'Pod', { namespace: 'default' })
     const elsewhere = pods.filter(({ spec, metadata }) => spec.nodeName !== victim && metadata.deletionTimestamp === undefined)
     return elsewhere.filter(pod => isTrue(pod, 'Ready')).length >= 3

@@ -1,4 +1,4 @@
-// kabuki down: stops the running cluster, and waits until it has ended. Faults end with the cluster, so it names those that were in force.
+// `kabuki down` stops the running cluster and waits for it to exit. Faults do not survive a restart, so it lists the active ones.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FaultRecord } from '../../lib/faults/index.js'
@@ -22,7 +22,7 @@ export async function down(options: CommandOptions): Promise<void> {
 
 function discardedLines(faults: readonly FaultRecord[]): string[] {
   if (faults.length === 0) return []
-  const heading = `discarded ${faults.length === 1 ? '1 fault' : `${faults.length} faults`}, which the next start will not have:`
+  const heading = `discarded ${faults.length === 1 ? '1 fault' : `${faults.length} faults`}; faults do not survive a restart:`
   return [heading, ...faults.map(({ id, text }) => `  ${printableLine(`${id}: ${text}`)}`)]
 }
 

@@ -1,4 +1,4 @@
-// kabuki envtest: says where the folder is that envtest starts its control plane from, or writes it as an archive.
+// `kabuki envtest` prints the directory that holds the control plane programs for envtest, or writes them as an archive.
 
 import { writeFileSync } from 'node:fs'
 import { versionInEnvironment } from '../../lib/cluster/index.js'

@@ -1,4 +1,4 @@
-// kabuki kubectl: the kubectl on PATH with the cluster's kubeconfig.
+// `kabuki kubectl` runs the kubectl on PATH with the cluster's kubeconfig.
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
@@ -8,7 +8,7 @@ import { runGuest } from '../guest.js'
 import { notRunning } from './call.js'
 
 const pingTimeoutMs = 2_000
-/** What kubectl does by itself. */
+/** Subcommands that need no cluster. */
 const local = ['completion', 'config', 'help', 'kustomize', 'options', 'plugin']
 const elsewhere = /^(-h|--help|--client(=true)?|--kubeconfig(=.*)?|-s|--server(=.*)?)$/
 
@@ -16,13 +16,13 @@ export async function kubectl(args: readonly string[], { dataDir }: { readonly d
   const kubeconfig = path.resolve(dataDir, 'kubeconfig')
   if (needsCluster(args) && !existsSync(kubeconfig))
     throw new Error(`${kubeconfig} does not exist: \`${kabukiCommand('up', dataDir)}\` starts a cluster and writes it`)
-  // kubectl would only say that nobody answers, or ask whoever has the port by now.
+  // Otherwise kubectl would report a connection error, or reach whatever uses the port now.
   if (needsCluster(args) && !(await isRunning(dataDir))) throw new Error(notRunning(dataDir))
   process.exitCode = await runGuest('kubectl', args, kubeconfig).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error
     throw new Error(
-      'there is no kubectl on PATH. It comes with most Kubernetes tools; https://kubernetes.io/docs/tasks/tools/ says how to get it. ' +
-        `Any Kubernetes client works too, with KUBECONFIG=${kubeconfig}`
+      'kubectl was not found on PATH. To install it, see https://kubernetes.io/docs/tasks/tools/. ' +
+        `Any other Kubernetes client works with KUBECONFIG=${kubeconfig}`
     )
   })
 }

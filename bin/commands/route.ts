@@ -1,4 +1,4 @@
-// kabuki route: explains where connections to a service go, and why.
+// `kabuki route` explains where connections to a service go, and why.
 
 import type { Route } from '../../lib/cluster/index.js'
 import { joinHostPort } from '../../lib/runtime/std/index.js'
@@ -16,17 +16,19 @@ export async function route(target: string, options: CommandOptions): Promise<vo
 const at = ({ address, port }: { readonly address: string; readonly port: number }): string => joinHostPort(address, port)
 
 function textOf(target: string, { proxies, silent }: Route): string {
-  const lines = silent.map(node => `the kube-proxy of ${node} does not answer: from there no service is reached`)
+  const lines = silent.map(node => `kube-proxy on ${node} is not responding: no service is reachable from that node`)
   const known = proxies.filter(({ rules }) => rules.length > 0)
   const [first] = known
   const other = proxies.flatMap(({ others }) => others)[0]
   if (first === undefined && other !== undefined) return [...lines, `${other.service} ${other.why}`].join('\n')
-  if (first === undefined) return [...lines, `there is no service ${target}: \`kubectl get services -A\` lists them`].join('\n')
+  if (first === undefined) return [...lines, `service ${target} was not found: \`kubectl get services -A\` lists all services`].join('\n')
   lines.push(`${first.rules[0]?.service}: ${proxyModes[first.mode]} (${first.mode})`)
-  // Most nodes see the same; what differs is told by node.
+  // Most nodes agree. Differences are listed by node.
   const views = new Map<string, string[]>()
   for (const { node, rules } of known) {
-    const text = rules.map(({ name, endpoints }) => `  ${name} -> ${endpoints.map(at).join(', ') || 'nobody: refused'}`).join('\n')
+    const text = rules
+      .map(({ name, endpoints }) => `  ${name} -> ${endpoints.map(at).join(', ') || 'no endpoints: connections are refused'}`)
+      .join('\n')
     views.set(text, [...(views.get(text) ?? []), node])
   }
   for (const [text, nodes] of views) lines.push(...(views.size > 1 ? [`seen from ${nodes.join(', ')}`] : []), text)
@@ -34,7 +36,7 @@ function textOf(target: string, { proxies, silent }: Route): string {
   if (latest.length > 0) lines.push('latest connections')
   for (const { atMs, client, node, to, why } of latest.slice(-latestShown)) {
     const time = new Date(atMs).toISOString().slice(11, 19)
-    lines.push(`  ${time}  ${client} by ${node} -> ${to}: ${why}`)
+    lines.push(`  ${time}  ${client} via ${node} -> ${to}: ${why}`)
   }
   return lines.join('\n')
 }

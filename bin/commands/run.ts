@@ -1,4 +1,4 @@
-// kabuki run: a user's system on real threads. It prints what the actors log and show as it happens, and then the verdict.
+// `kabuki run` runs a user's system on real threads. It prints the actors' logs and state as they change, and then the verdict.
 
 import { rosterUrl, shellWord } from '../../lib/cluster/index.js'
 import { counted, formatDuration } from '../../lib/runtime/std/index.js'
@@ -32,9 +32,9 @@ export async function run(file: string, options: RunOptions): Promise<void> {
   const say = (line: string): void => void (options.output === 'text' && write(`${line}\n`))
   const trace = options.trace === undefined ? undefined : new TraceFile(options.trace, `kabuki run ${system.name}`)
   const lines = new SightingLines(system.addresses, say)
-  const under = strikes === 0 ? 'without faults' : `with ${counted(strikes, 'fault')} of seed ${seed}`
+  const under = strikes === 0 ? 'without faults' : `with ${counted(strikes, 'fault')} from seed ${seed}`
   const settling = settleMs === 0 ? '' : `, then ${formatDuration(settleMs)} to settle`
-  say(`${castOf(system)}: ${formatDuration(forMs)} ${under}${settling}. Ctrl-C ends it sooner.\n`)
+  say(`${castOf(system)}: ${formatDuration(forMs)} ${under}${settling}. Ctrl-C stops it early.\n`)
   const { signal } = new Interruption()
   const record = trace?.onlooker.record
   const done = await runOnThreads({ system, compiled, rosterUrl, seed, schedule, settleMs, signal, see: lines.see, record }).finally(() =>
@@ -44,7 +44,7 @@ export async function run(file: string, options: RunOptions): Promise<void> {
   const { verdict, ...rest } = done
   if (options.output === 'json') write(`${JSON.stringify({ ...verdict, ...rest, seed, trace: options.trace }, null, 2)}\n`)
   say(['', ...verdictLines(done), ...nextLines(file, options, done)].join('\n'))
-  // A run that was interrupted has not passed: it keeps the code of its signal.
+  // An interrupted run has not passed, so it keeps the signal's exit code.
   if (verdict.failure !== undefined || (verdict.unknown !== undefined && !signal.aborted)) process.exitCode = 1
 }
 
@@ -57,12 +57,12 @@ function verdictLines({ verdict: { failure, unknown, operations }, endUs, faults
   if (operations > 0) what.push(`with ${counted(operations, 'operation')}`)
   return [
     ...(cutShort === undefined ? [] : [`The run ended early: ${cutShort}.`]),
-    `No promise was broken in ${formatDuration(Math.round(endUs / 1000))}, ${what.join(', ')}.`,
+    `No invariant was violated in ${formatDuration(Math.round(endUs / 1000))}, ${what.join(', ')}.`,
     ...(unknown === undefined ? [] : [`Undecided: ${unknown}.`])
   ]
 }
 
-/** Threads do not repeat a run, so a failure is looked for where it does. */
+/** A run on threads is not reproducible, so after a failure this suggests the simulator. */
 function nextLines(file: string, { trace }: RunOptions, { verdict, faults }: ThreadsRun): string[] {
   const next = faults === 0 && verdict.failure === undefined ? `run ${shellWord(file)} --faults all` : `sim ${shellWord(file)}`
   const lines = [...(trace === undefined ? [] : [`see it:   kabuki playground ${shellWord(trace)}`]), `try next: kabuki ${next}`]

@@ -1,6 +1,5 @@
-// kabuki trace: what a running cluster remembers of itself, as a file that the page opens.
-//
-// Guarantee: a saved file is whole, and was read back, before it has its name.
+// `kabuki trace save` writes a running cluster's recent history to a file that the playground opens.
+// The file gets its final name only after it has been written and parsed completely.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -13,7 +12,7 @@ import { type CommandOptions, print } from './call.js'
 import { pageOf } from './dashboard.js'
 
 export interface TraceOptions extends CommandOptions {
-  /** And what happens in that time. */
+  /** Keep recording for this long first. */
   readonly for?: number
 }
 
@@ -22,13 +21,14 @@ export async function saveTrace(file: string, options: TraceOptions): Promise<vo
   const counts = await downloadTrace(page, file, options.for ?? 0, new Interruption().signal)
   const saved = { file: path.resolve(file), bytes: fs.statSync(file).size, records: counts }
   const { message: messages = 0, object: objects = 0 } = counts
-  print(options, saved, `saved ${messages} messages and ${objects} states of objects, ${saved.bytes} bytes, ${file}`)
+  print(options, saved, `saved ${messages} messages and ${objects} object states, ${saved.bytes} bytes, ${file}`)
 }
 
-/** Answers how many records of each kind it holds. */
+/** Returns the number of records of each kind. */
 export async function downloadTrace(page: string, file: string, forMs: number, signal?: AbortSignal): Promise<Record<string, number>> {
   const answer = await fetch(new URL(`trace?for=${forMs}`, page), { signal: signal ?? null })
-  if (!answer.ok || answer.body === null) throw new Error((await answer.text()).trim() || `the cluster answered ${answer.status}`)
+  if (!answer.ok || answer.body === null)
+    throw new Error((await answer.text()).trim() || `the cluster responded with status ${answer.status}`)
   const temporary = `${file}.part`
   const counts: Record<string, number> = {}
   const reader = new TraceReader()

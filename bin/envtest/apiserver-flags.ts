@@ -1,4 +1,4 @@
-// Apiserver flags: what of kube-apiserver's command line counts here, and what it makes of a cluster.
+// Lists the kube-apiserver flags that the envtest stand-in accepts, and turns them into cluster options.
 
 import * as path from 'node:path'
 import { type ClusterOptions, versionInEnvironment } from '../../lib/cluster/index.js'
@@ -70,23 +70,23 @@ export const apiserverForms: FlagForms = {
   'watch-cache-sizes': 'idle'
 }
 
-/** What no suite does itself. Workloads stay as its tests write them, and accounts as many as they made: some count them. */
+/** Test suites do not do this work themselves. Other controllers stay off, because tests expect unchanged workloads and count accounts. */
 const controllersDefault = [
   'garbage-collector-controller',
   'namespace-controller',
   'serviceaccount-token-controller',
   'clusterrole-aggregation-controller'
 ]
-/** Upstream has it off by default, and so has kabuki. */
+/** Off by default, as in upstream. */
 const pluginsOptional = ['OwnerReferencesPermissionEnforcement']
-/** Upstream has them off by default, and kabuki has none. All others are on, or change nothing. */
+/** Off by default in upstream, and not implemented here. All other plugins are on or have no effect. */
 const pluginsAbsent = new Set([
   ...['AlwaysDeny', 'AlwaysPullImages', 'DenyServiceExternalIPs', 'EventRateLimit', 'ExtendedResourceToleration', 'ImagePolicyWebhook'],
   ...['LimitPodHardAntiAffinityTopology', 'NamespaceAutoProvision', 'PodNodeSelector', 'PodTolerationRestriction']
 ])
 const nodesMax = 100
 
-/** All but where its data are, and the users of a token file. Throws an Error that says what is wrong. */
+/** Covers everything except the store's location and the token file. */
 export function clusterOptionsOf(flags: Flags, environment: Readonly<Record<string, string | undefined>>): ClusterOptions {
   if ((last(flags, 'insecure-port') ?? '0') !== '0') throw new Error('--insecure-port: the API is served over TLS only')
   const nodes = countOf(last(flags, 'nodes') ?? environment.KABUKI_NODES ?? '0', 'nodes (KABUKI_NODES)', nodesMax)
@@ -94,14 +94,14 @@ export function clusterOptionsOf(flags: Flags, environment: Readonly<Record<stri
   const controllers = asked === 'all' ? ['*'] : asked.split(',').filter(name => name !== '')
   const isPlain = last(flags, 'plain') === 'true'
   if (isPlain && (nodes > 0 || controllers.length > 0)) {
-    throw new Error('--plain runs no controllers and no nodes: unset KABUKI_CONTROLLERS and KABUKI_NODES, or leave --plain out')
+    throw new Error('--plain runs no controllers and no nodes: unset KABUKI_CONTROLLERS and KABUKI_NODES, or remove --plain')
   }
   const modes = listed(flags, 'authorization-mode')
   const serviceCidr = last(flags, 'service-cluster-ip-range') ?? '10.0.0.0/24'
   if (!isServiceRange(serviceCidr)) throw new Error(`--service-cluster-ip-range: ${serviceCidr} is not ${rangeForm}`)
   const plugins = listed(flags, 'enable-admission-plugins')
   const absent = plugins.find(name => pluginsAbsent.has(name))
-  if (absent !== undefined) throw new Error(`--enable-admission-plugins: ${absent} is not built`)
+  if (absent !== undefined) throw new Error(`--enable-admission-plugins: ${absent} is not supported`)
   return {
     nodes,
     stores: 1,
@@ -113,14 +113,14 @@ export function clusterOptionsOf(flags: Flags, environment: Readonly<Record<stri
     port: countOf(last(flags, 'secure-port') ?? '6443', 'secure-port', 65_535),
     isPortFixed: true,
     serviceCidr,
-    allowsAll: modes.length === 0 || modes.includes('AlwaysAllow'), // As upstream, whose default that is.
+    allowsAll: modes.length === 0 || modes.includes('AlwaysAllow'), // Upstream's default is AlwaysAllow.
     admissionPlugins: plugins.filter(name => pluginsOptional.includes(name)),
     disabledAdmissionPlugins: listed(flags, 'disable-admission-plugins'),
     credentials: { ...credentialsOf(flags), hasAdministrator: nodes > 0 } // Kubelets have certificates of the cluster's own.
   }
 }
 
-/** What has no effect here is said, and left out: suites pass on flags that they can do without. */
+/** Settings without effect are reported and dropped, because test suites pass flags that they can do without. */
 export function gateChoiceOf(flags: Flags, say: (text: string) => void): GateChoice {
   const wanted = {
     kubernetesVersion: parseVersion(last(flags, 'kubernetes-version') ?? versionInEnvironment() ?? defaultVersion),
@@ -149,5 +149,5 @@ function credentialsOf(flags: Flags): NonNullable<ClusterOptions['credentials']>
 
 function countOf(text: string, name: string, most: number): number {
   if (/^\d+$/.test(text) && Number(text) <= most) return Number(text)
-  throw new Error(`--${name}: ${JSON.stringify(text)} is no number from 0 to ${most}`)
+  throw new Error(`--${name}: ${JSON.stringify(text)} is not a number from 0 to ${most}`)
 }

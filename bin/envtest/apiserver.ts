@@ -1,6 +1,5 @@
-// kube-apiserver: the one that envtest starts: a control plane in this process, on the ports and with the certificates of its caller.
-//
-// Its data lie beside those of the etcd that it is pointed at: started again on the same one, it finds everything as it was.
+// The kube-apiserver that envtest starts: a control plane in this process, with the caller's ports and certificates.
+// Its data is stored in the directory of the etcd that it points at, so it survives a restart against the same etcd.
 
 import { get } from 'node:http'
 import * as path from 'node:path'
@@ -22,11 +21,11 @@ async function main(words: readonly string[]): Promise<void> {
   endWithParent()
   endWhenTold()
   const say = (text: string): void => writeError(`kube-apiserver (kabuki): ${text}\n`)
-  const settings = await settingsOf(Object.fromEntries(flags.values)) // First: a wrong flag is told, and not a file that is missing as well.
+  const settings = await settingsOf(Object.fromEntries(flags.values)) // First, so that a bad flag is reported before a missing file.
   const options = clusterOptionsOf(flags, process.env)
   const listedTokens = await tokensOf(last(flags, 'token-auth-file'))
   const { idle } = flags
-  if (idle.length > 0) say(`without effect here: ${idle.map(name => `--${name}`).join(', ')}`)
+  if (idle.length > 0) say(`ignoring flags that have no effect: ${idle.map(name => `--${name}`).join(', ')}`)
   const gates = gateChoiceOf(flags, say)
   const cluster = await Cluster.start({
     ...options,
@@ -37,23 +36,23 @@ async function main(words: readonly string[]): Promise<void> {
   })
   sayVersionHints(cluster, say)
   await cluster.ready(say)
-  say(`serves ${cluster.apiUrl}`)
+  say(`serving at ${cluster.apiUrl}`)
   await cluster.ended
 }
 
-/** Beside our own etcd the data are files; a real one keeps them itself. */
+/** With kabuki's etcd stand-in, the data is stored in files. A real etcd stores it itself. */
 async function storeOf(flags: Flags): Promise<Pick<ClusterOptions, 'dataDir' | 'etcd' | 'isUnrecorded'>> {
   const servers = listed(flags, 'etcd-servers')
   const [first] = servers
-  if (first === undefined) throw new Error('--etcd-servers is needed')
+  if (first === undefined) throw new Error('--etcd-servers is required')
   const dataDir = await new Promise<string | undefined>((resolve, reject) => {
     const request = get(`${first}${dataDirPath}`, { timeout: etcdTimeoutMs }, response => {
       let text = ''
       response.setEncoding('utf8').on('data', piece => (text += piece))
       response.on('end', () => resolve(response.statusCode === 200 ? (JSON.parse(text) as { dataDir: string }).dataDir : undefined))
     })
-    request.on('timeout', () => request.destroy(new Error('it does not answer')))
-    request.on('error', error => reject(new Error(`no etcd at ${first}: ${error.message}`)))
+    request.on('timeout', () => request.destroy(new Error('it did not respond')))
+    request.on('error', error => reject(new Error(`cannot reach etcd at ${first}: ${error.message}`)))
   })
   if (dataDir !== undefined) return { dataDir: path.join(dataDir, 'kabuki') }
   return { etcd: { servers, prefix: last(flags, 'etcd-prefix') ?? '/registry' }, isUnrecorded: true }

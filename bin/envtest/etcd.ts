@@ -1,8 +1,6 @@
-// etcd: the one that envtest starts. It keeps nothing itself: it is healthy, and says where the apiserver that is started after it, and
-// perhaps started again, finds its data. So an environment is one process that works and one that sleeps.
-//
-// It does not answer etcd's API. Who needs that beside a cluster has `kabuki up --etcd-port`. The few words of HTTP that it speaks are its own:
-// node:http would take 2.5 MB of a process that sleeps.
+// The etcd that envtest starts. It stores nothing: it reports that it is healthy, and tells the kube-apiserver where to keep its data.
+// It does not serve etcd's API; `kabuki up --etcd-port` does. It implements the little HTTP that it needs, because node:http would add
+// 2.5 MB to an idle process.
 
 import { createServer, type Socket } from 'node:net'
 import * as path from 'node:path'
@@ -41,7 +39,6 @@ const forms: FlagForms = {
   'wal-dir': 'idle'
 }
 
-/** Where kube-apiserver asks. */
 const dataDirPath = '/kabuki/data-dir'
 const urlDefault = 'http://127.0.0.1:2379'
 const headCharsMax = 64 << 10
@@ -61,12 +58,12 @@ function main(words: readonly string[]): void {
   server.on('error', fail)
   for (const url of (last(flags, 'listen-client-urls') ?? urlDefault).split(',').slice(0, 1)) {
     const { hostname, port, protocol } = new URL(url)
-    if (protocol !== 'http:') throw new Error(`${url}: only http is served`)
+    if (protocol !== 'http:') throw new Error(`${url}: only http is supported`)
     server.listen(Number(port), hostname)
   }
 }
 
-/** One request a connection. */
+/** Serves one request per connection. */
 function serve(socket: Socket, answers: Readonly<Record<string, object>>): void {
   let head = ''
   socket.setEncoding('latin1')

@@ -1,29 +1,27 @@
-// Flags: the command line of etcd and kube-apiserver, as envtest and its kin write it: `--name=value`, `--name value`, `-name value`, and
+// Parses the command line of etcd and kube-apiserver as envtest writes it: `--name=value`, `--name value`, `-name value`, and
 // switches without a value (docs/reference/envtest.md).
-//
-// Guarantee: a flag counts, or changes nothing here and is told of, or is refused. None is taken and forgotten.
+// Every flag takes effect, is listed as having no effect, or is rejected.
 
-/** `text`: has a value. `switch`: may have one, after `=`. `idle…`: the same, and whatever it says makes no difference here. */
+/** A `text` flag needs a value. A `switch` may have one after `=`. The `idle` forms are the same, but have no effect. */
 export type FlagForm = 'text' | 'switch' | 'idle' | 'idle switch'
 export type FlagForms = Readonly<Record<string, FlagForm>>
 
 export interface Flags {
-  /** All values a flag was given, in their order. */
+  /** Every value of each flag, in order. */
   readonly values: ReadonlyMap<string, readonly string[]>
-  /** Those without effect. */
+  /** The given flags that have no effect. */
   readonly idle: readonly string[]
 }
 
-/** Throws an Error that says what is wrong. */
 export function parseFlags(forms: FlagForms, words: readonly string[]): Flags {
   const values = new Map<string, string[]>()
   const idle: string[] = []
   for (let index = 0; index < words.length; index++) {
     const word = words[index] as string
-    if (word === '') continue // Templates of old callers leave some.
+    if (word === '') continue // Old callers' templates leave empty arguments.
     const { name = '', value } = /^--?(?<name>[\w-]+)(?:=(?<value>.*))?$/s.exec(word)?.groups ?? {}
     const form = Object.hasOwn(forms, name) ? forms[name] : undefined
-    if (form === undefined) throw new Error(`${word.split('=')[0]} is not among the flags that this stand-in knows; --help lists them`)
+    if (form === undefined) throw new Error(`${word.split('=')[0]} is not supported by this stand-in; --help lists the supported flags`)
     const given = value ?? (form.endsWith('switch') ? 'true' : words[++index])
     if (given === undefined) throw new Error(`--${name} needs a value`)
     if (form.startsWith('idle')) idle.push(name)
@@ -34,7 +32,7 @@ export function parseFlags(forms: FlagForms, words: readonly string[]): Flags {
 
 export const last = ({ values }: Flags, name: string): string | undefined => values.get(name)?.at(-1)
 
-/** Of a flag that may be given several times, and lists with commas between. */
+/** Returns all values of a repeatable or comma-separated flag. */
 export const listed = ({ values }: Flags, name: string): readonly string[] =>
   (values.get(name) ?? []).flatMap(value => value.split(',')).filter(value => value !== '')
 
@@ -44,6 +42,6 @@ export const usage = (program: string, forms: FlagForms): string =>
     '',
     ...Object.keys(forms)
       .sort()
-      .map(name => `      --${name}${forms[name]?.startsWith('idle') ? '  (changes nothing here)' : ''}`),
+      .map(name => `      --${name}${forms[name]?.startsWith('idle') ? '  (has no effect)' : ''}`),
     ''
   ].join('\n')

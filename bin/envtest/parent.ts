@@ -1,8 +1,8 @@
-// Parent: these programs end with whoever started them. A test that is interrupted stops nothing, and would leave them running for ever.
+// Makes envtest's programs exit with their parent. An interrupted test stops nothing, and would leave them running forever.
 
 const lookEveryMs = 500
 
-/** Who that is, the script says that became this process: it knew before anybody could be gone. */
+/** The launcher script passes the parent's pid, which it read before the parent could exit. */
 export function endWithParent(): void {
   const parent = Number(process.env.KABUKI_PARENT ?? process.ppid)
   const look = (): void => {
@@ -12,7 +12,7 @@ export function endWithParent(): void {
   setInterval(look, lookEveryMs).unref()
 }
 
-/** At once: what was written is in the system's hands, and the next start finds it, as after a kill. */
+/** Exits at once. The operating system already has all writes, so the next start recovers as it would after a kill. */
 export function endWhenTold(): void {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => process.exit(0))
 }

@@ -1,11 +1,11 @@
-// Faults: what `kabuki chaos list` shows: the targets of a cluster, and the faults in force.
+// Formats the output of `kabuki chaos list`: a cluster's targets and its active faults.
 
 import { type FaultList, type FaultRecord, hitsInWords, namesOf, type PartInfo, type Topology } from '../../lib/faults/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
 import { folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
 
 const labelWidth = 13
-const shownMax = 40 // Of machines and of pods; `-o json` has all.
+const shownMax = 40 // Limits the machines and pods shown; `-o json` lists all.
 
 export function renderFaults({ faults, ended }: FaultList, topology: Topology, nowMs: number, width = 80): string {
   const block = (label: string, lines: readonly string[]): string[] =>
@@ -15,7 +15,7 @@ export function renderFaults({ faults, ended }: FaultList, topology: Topology, n
   return [
     ...targetLines(topology).flatMap(([label, words]) => (words.length === 0 ? [] : [listed(label.padEnd(labelWidth), words, width)])),
     '',
-    ...block('in force', faults.length === 0 ? ['nothing'] : faults.flatMap(linesOf)),
+    ...block('active', faults.length === 0 ? ['none'] : faults.flatMap(linesOf)),
     ...block('ended', unfired.flatMap(linesOf))
   ].join('\n')
 }
@@ -43,11 +43,11 @@ function targetLines({
     ['zones', [...new Set(machines.flatMap(({ zone }) => (zone === undefined ? [] : [`zone/${zone}`])))]],
     ['roles', rolesOf(components).flatMap(role => roleWords(components.filter(part => part.role === role)))],
     ['controllers', rolesOf(own.filter(({ manager }) => manager !== undefined)).sort()],
-    ['pods', podsProblem === undefined ? some(podNames) : ['not known: no apiserver lists them']]
+    ['pods', podsProblem === undefined ? some(podNames) : ['unknown: no API server can list them']]
   ]
 }
 
-/** The names that are accepted as they stand, each with where it leads now. */
+/** The target names for a role, each with the machine that it currently refers to. */
 function roleWords(parts: readonly PartInfo[]): string[] {
   const { role, address, leads } = parts[0] as PartInfo
   if (parts.length === 1) return [`${role} (${machineOf(address)})`]
@@ -61,7 +61,7 @@ function faultLines({ id, text, targets, fault, untilMs, endedMs, hits, held = 0
   const notes = [
     ...(isSaid ? [] : [`hit ${namesOf(targets)}`]),
     ...(hits === undefined ? [] : [hitsInWords(hits)]),
-    ...(held === 0 ? [] : [`holds ${held}`]),
+    ...(held === 0 ? [] : [`holding ${held}`]),
     ...(untilMs === undefined || endedMs !== undefined ? [] : [`ends in ${formatDuration(Math.max(0, untilMs - nowMs))}`])
   ]
   const [first = '', ...rest] = folded(printableLine([`${id}: ${text}`, ...notes].join('; ')), width - 2).split('\n')

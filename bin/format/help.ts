@@ -1,9 +1,9 @@
-// Help: how `--help` is laid out. It fits the terminal, or 80 columns where there is none, however long a flag is.
+// Lays out `--help` to fit the terminal, or 80 columns without one, however long a flag is.
 
 import type { Argument, Command, HelpConfiguration } from 'commander'
 import { asStarted } from '../output.js'
 
-const termColumnsMax = 30 // What is said of a longer flag begins below it.
+const termColumnsMax = 30 // The description of a longer flag starts on the next line.
 const indent = 2
 
 const argumentTerm = (argument: Argument): string => {
@@ -11,14 +11,14 @@ const argumentTerm = (argument: Argument): string => {
   return argument.required ? `<${name}>` : `[${name}]`
 }
 
-/** Who misspells a command or an option is told where the right ones are listed. */
+/** Makes every usage error point to the help of its command. */
 export function pointToHelp(command: Command, called = command.name()): void {
-  command.showHelpAfterError(asStarted(`\`${called} --help\` says what there is`))
+  command.showHelpAfterError(asStarted(`Run \`${called} --help\` for usage.`))
   for (const sub of command.commands) pointToHelp(sub, `${called} ${sub.name()}`)
 }
 
 export const helpLayout: HelpConfiguration = {
-  // Every command has options: saying so leaves no room for what it does.
+  // Omit "[options]", which every command has, to leave room for the description.
   subcommandTerm: command => [command.name(), ...command.registeredArguments.map(argumentTerm)].join(' '),
   padWidth: (command, helper) => {
     const terms = [

@@ -1,4 +1,4 @@
-// Overview: what `kabuki status` shows first: who leads, what is wrong, what runs where. `--all` shows the rest.
+// Formats the default output of `kabuki status`: leaders, problems and what runs where.
 
 import { dataDirDefault, kabukiCommand } from '../../lib/cluster/index.js'
 import { type ActorLine, type ClusterStatus, type JudgedStatus, type Problem, versionHint } from '../../lib/kubernetes/health/index.js'
@@ -7,7 +7,7 @@ import { counted, fitted, folded, formatDuration, listed, printableLine } from '
 import { renderForeignNodes } from './foreign-nodes.js'
 
 const labelWidth = 13
-const machinesMax = 12 // Of more, those that are alike share a line.
+const machinesMax = 12 // With more machines, similar ones share a line.
 const wrongMax = 20 // `--all` shows more.
 const faultsMax = 8
 const detailLengthMax = 180
@@ -15,7 +15,7 @@ const indent = '  '
 const mib = 1 << 20
 const movedShownMax = 6 // `--all` shows more.
 
-/** `dataDir`: by which the cluster was reached, for the commands that it names. */
+/** `dataDir` is used in the commands that the output suggests. */
 export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataDirDefault): string {
   const { id, pid, uptimeMs, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale, leaders } = status
   const wrong = wrongLines(status.problems, width - labelWidth, dataDir)
@@ -24,8 +24,8 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
     ['cluster', [id, `up ${formatDuration(uptimeMs)}`, `pid ${pid}`, `${Math.round(memory.rssBytes / mib)} MiB`]],
     ['kubernetes', [status.kubernetesVersion ?? []].flat()],
     ['api', status.advertised === undefined ? [api] : [api, status.advertised]],
-    ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]], // One word, to be copied.
-    ['kept in', keptIn === '' ? [] : [keptIn]],
+    ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]], // Kept on one line, for copying.
+    ['stored in', keptIn === '' ? [] : [keptIn]],
     ['members', memberWords(status)],
     ['kubeconfig', [kubeconfig]],
     ['cluster time', [timeScale === 1 ? clusterTime : `${clusterTime}, at ${timeScale} times real time`]],
@@ -35,7 +35,7 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
   return [
     ...lines.filter(([, words]) => words.length > 0).map(([label, words]) => listed(label.padEnd(labelWidth), words, width)),
     ...faultLines(status, width - labelWidth).map((text, at) => (at === 0 ? 'faults' : '').padEnd(labelWidth) + text),
-    ...(wrong.length === 0 ? ['wrong        nothing'] : wrong.map((text, at) => (at === 0 ? 'wrong' : '').padEnd(labelWidth) + text)),
+    ...(wrong.length === 0 ? ['problems     none'] : wrong.map((text, at) => (at === 0 ? 'problems' : '').padEnd(labelWidth) + text)),
     ...missingLines(status, width - labelWidth, dataDir).map((text, at) => (at === 0 ? 'missing' : '').padEnd(labelWidth) + text),
     ...(hint === undefined ? [] : folded(hint, width - labelWidth).split('\n')).map(
       (text, at) => (at === 0 ? 'hint' : '').padEnd(labelWidth) + text
@@ -49,7 +49,7 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
 export const memberWords = ({ members = [] }: JudgedStatus): string[] =>
   members.map(({ number, address, host, state, isSelf }) => `${number} ${address ?? host} ${isSelf ? '(this one)' : state}`)
 
-/** Where programs of this host find the ports of pods and services that stand elsewhere for them. */
+/** The host ports that replace pod and service ports for programs on this machine. */
 const movedIn = ({ actors }: ClusterStatus): string[] =>
   [...new Set(actors.flatMap(({ moved }) => (typeof moved === 'string' && moved !== '' ? moved.split(', ') : [])))].slice(0, movedShownMax)
 
@@ -60,9 +60,7 @@ function faultLines({ faults = [] }: ClusterStatus, width: number): string[] {
   return faults.length <= faultsMax ? lines : [...lines, `and ${faults.length - faultsMax} more: \`kabuki chaos list\``]
 }
 
-// What is wrong --------------------------------------------------------------------------------------
-
-/** Each problem begins a line, and goes on further in. */
+/** Each problem starts a new line, and its continuation lines are indented. */
 function wrongLines(problems: readonly Problem[], width: number, dataDir: string): string[] {
   const linesOf = (text: string): string[] =>
     folded(printableLine(text), width - indent.length)
@@ -82,10 +80,8 @@ function missingLines({ missing = [] }: JudgedStatus, width: number, dataDir: st
     width,
     dataDir
   )
-  return missing.length === 0 ? [] : [...gaps, `\`${kabukiCommand('node routes', dataDir)}\` prints what to run`]
+  return missing.length === 0 ? [] : [...gaps, `\`${kabukiCommand('node routes', dataDir)}\` prints the commands to run`]
 }
-
-// What runs where ------------------------------------------------------------------------------------
 
 function machineLines({ machines, actors }: ClusterStatus, width: number): string[] {
   const on = new Map<string, ActorLine[]>(machines.map(({ name }) => [name, []]))
@@ -108,7 +104,7 @@ function machineLines({ machines, actors }: ClusterStatus, width: number): strin
   return [`${heading('MACHINE', 'STATE')}RUNS`, ...named.map(({ name, state, runs }) => listed(heading(name, state), runs, width))]
 }
 
-/** Of a machine, or of several that are alike but for how much they run. */
+/** One machine, or several that differ only in their number of pods or containers. */
 interface Row extends Runs {
   readonly first: string
   last: string
@@ -135,7 +131,7 @@ function join(row: Row, name: string, load: Load | undefined): void {
 
 const amount = ({ of, min, max }: Load): string => (min === max ? counted(max, of) : `${min} to ${max} ${of}s`)
 
-/** What comes and goes by itself is only counted. */
+/** Controllers and containers are counted, not listed. */
 function runsOn(actors: readonly ActorLine[]): Runs {
   const running = actors.filter(({ state }) => state === 'running' || state === 'paused')
   const count = (name: string): number => running.filter(({ actor }) => actor === name).length

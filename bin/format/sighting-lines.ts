@@ -1,6 +1,5 @@
-// Sighting lines: what happens in a system on threads, a line each: when, who, what.
-//
-// Guarantee: actors get no more lines than a terminal can follow, and it says how many were left out. Faults and deaths always get theirs.
+// Prints one line for each event of a system that runs on threads.
+// Actors' output is rate-limited, with a count of the omitted lines. Faults and crashes are always printed.
 
 import { printableLine } from '../../lib/runtime/std/index.js'
 import { secondsOf } from '../../lib/system/index.js'
@@ -13,7 +12,7 @@ const ofFaults = 'fault'
 export class SightingLines {
   readonly #say: (line: string) => void
   readonly #width: number
-  /** Of those that run: what they have shown last. */
+  /** The last state that each running actor showed. */
   readonly #shown = new Map<string, string>()
   readonly #started = new Set<string>()
   #second = 0
@@ -35,10 +34,10 @@ export class SightingLines {
     this.#say(`${time}  ${('address' in sighting ? sighting.address : ofFaults).padEnd(this.#width)}  ${printableLine(text)}`)
   }
 
-  /** Of the second that is over. */
+  /** Reports the lines omitted in the second that just ended. */
   end(): void {
     if (this.#count > linesPerSecondMax)
-      this.#say(`${'…'.padStart(timeWidth)}  and ${this.#count - linesPerSecondMax} more in that second; the judge has heard them all`)
+      this.#say(`${'…'.padStart(timeWidth)}  and ${this.#count - linesPerSecondMax} more in that second; all of them were checked`)
     this.#count = 0
   }
 
@@ -52,9 +51,9 @@ export class SightingLines {
         const isBack = this.#started.has(sighting.address)
         this.#started.add(sighting.address)
         this.#shown.set(sighting.address, '')
-        return isBack ? 'is back' : undefined
+        return isBack ? 'restarted' : undefined
       }
-      case 'down': // Both its thread and the main thread tell of it. What it broke stands in the verdict.
+      case 'down': // Both the actor's thread and the main thread report this. The verdict has the details.
         return this.#shown.delete(sighting.address) ? `is down: ${sighting.reason.replace(/^(failed): .*/s, 'it $1')}` : undefined
       case 'shown': {
         const words = Object.entries(sighting.facts).map(([name, value]) => `${name}=${JSON.stringify(value)}`)

@@ -1,4 +1,4 @@
-// Status: what `kabuki status --all` prints: every machine, thread and actor, in tables.
+// Formats the output of `kabuki status --all`: tables of every machine, thread and actor.
 
 import type { ActorLine, JudgedStatus } from '../../lib/kubernetes/health/index.js'
 import { formatDuration, printableLine } from '../../lib/runtime/std/index.js'
@@ -17,7 +17,7 @@ export function renderStatus(status: JudgedStatus): string {
       ...(status.kubernetesVersion === undefined ? [] : [`kubernetes   ${status.kubernetesVersion}`]),
       `api          ${status.api}${status.advertised === undefined ? '' : `   ${status.advertised}`}`,
       ...(status.etcd.length === 0 ? [] : [`etcd         ${status.etcd.join(',')}`]),
-      ...(status.keptIn === '' ? [] : [`kept in      ${status.keptIn}`]),
+      ...(status.keptIn === '' ? [] : [`stored in    ${status.keptIn}`]),
       ...(status.members === undefined ? [] : [`members      ${memberWords(status).join(', ')}`]),
       `kubeconfig   ${status.kubeconfig}`,
       `cluster time ${status.clusterTime}${status.timeScale === 1 ? '' : `   at ${status.timeScale} times real time`}`,
@@ -58,7 +58,7 @@ export function renderStatus(status: JudgedStatus): string {
   if (status.foreignNodes !== undefined) sections.push(renderForeignNodes(status.foreignNodes))
   if (cuts.length > 0) sections.push(`CUT\n${cuts.join('\n')}`)
   const wrong = status.problems.map(({ text, detail }) => printableLine(detail === undefined ? text : `${text}: ${detail}`))
-  if (wrong.length > 0) sections.push(`WRONG\n${wrong.join('\n')}`)
+  if (wrong.length > 0) sections.push(`PROBLEMS\n${wrong.join('\n')}`)
   if (status.missing?.length) sections.push(`MISSING\n${status.missing.map(printableLine).join('\n')}`)
   return sections.join('\n\n')
 }

@@ -1,4 +1,4 @@
-// Story: what came of a fault, as lines and as JSON. Every time counts from the fault.
+// Formats the effects of a fault as text and as JSON. All times are relative to the fault.
 
 import type { FaultAccount, Problem, Sentence } from '../../lib/page/views/index.js'
 import { brief, duration } from '../../lib/page/views/index.js'
@@ -7,10 +7,10 @@ import { folded, printableLine } from '../../lib/runtime/std/index.js'
 const timeWidth = 10
 const widthDefault = 80
 const problemsShownMax = 5
-/** A sentence is held back so long, since it may come to tell of several who did the same. */
+/** A sentence is delayed this long, because similar events may still be merged into it. */
 const heldUs = 1_000_000
 
-/** Tells each sentence of a story once, while the story grows. */
+/** Returns each sentence of a growing report once. */
 export class StoryLines {
   readonly #told = new Set<string>()
 
@@ -27,15 +27,15 @@ export class StoryLines {
 
 const keyOf = ({ atUs, text }: Sentence): string => `${atUs} ${text}`
 
-/** The last line says whether all is well, and it also knows of the faults that are in force. */
+/** The narrator's verdict is dropped, because `verdictLines` also takes active faults into account. */
 const isVerdict = ({ text }: Sentence): boolean => text.startsWith('Everything is as asked for')
 
-/** That something did not happen is said only if the fault could have caused it. */
+/** Reports a missing milestone only if the fault could have caused it. */
 export function milestoneLines({ isHarm, mayElect, mayBeNoticed, fromUs, untilUs, noticedUs, leader, write }: FaultAccount): string[] {
   const after = (us: number): string => `after ${duration(us - fromUs)}`
   const lines: string[] = []
   if (isHarm && noticedUs !== undefined) lines.push(`noticed ${after(noticedUs)}`)
-  else if (mayBeNoticed) lines.push('not noticed: no election, and no node or workload was marked')
+  else if (mayBeNoticed) lines.push('not noticed: there was no election, and no node or workload was marked')
   if (leader !== undefined) lines.push(`new leader ${after(leader.atUs)}: ${leader.address}`)
   else if (mayElect) lines.push('no new leader')
   const reason = write.failure === undefined ? '' : `: ${printableLine(write.failure)}`
@@ -47,12 +47,13 @@ export function milestoneLines({ isHarm, mayElect, mayBeNoticed, fromUs, untilUs
 
 export const lagLine = (lagMs: number): string => `this report is ${duration(Math.round(lagMs / 1000) * 1e6)} behind the cluster`
 
-/** `inForce`: the ids of the faults that have not ended. */
+/** `inForce` holds the ids of the active faults. */
 export function verdictLines({ fromUs, untilUs, wellUs, problems, earlierProblems }: FaultAccount, inForce: readonly string[]): string[] {
-  const before = earlierProblems.length === 0 ? [] : ['wrong before the fault, and still:', ...problemLines(earlierProblems)]
-  if (wellUs !== undefined) return [wellUs === fromUs ? 'all stayed well' : `all well after ${duration(wellUs - fromUs)}`, ...before]
-  const lasting = inForce.slice(0, problemsShownMax).map(id => `  ${id} is in force: \`kabuki chaos heal ${id}\` ends it`)
-  return [`not well after ${duration(untilUs - fromUs)}:`, ...lasting, ...problemLines(problems), ...before]
+  const before = earlierProblems.length === 0 ? [] : ['problems that began before the fault:', ...problemLines(earlierProblems)]
+  if (wellUs !== undefined)
+    return [wellUs === fromUs ? 'the cluster stayed healthy' : `recovered after ${duration(wellUs - fromUs)}`, ...before]
+  const lasting = inForce.slice(0, problemsShownMax).map(id => `  ${id} is still active: \`kabuki chaos heal ${id}\` ends it`)
+  return [`not recovered after ${duration(untilUs - fromUs)}:`, ...lasting, ...problemLines(problems), ...before]
 }
 
 function problemLines(problems: readonly Problem[]): string[] {
@@ -61,7 +62,7 @@ function problemLines(problems: readonly Problem[]): string[] {
   return more > 0 ? [...shown, `  and ${more} more: \`kabuki status\` lists them`] : shown
 }
 
-/** What did not happen is null. */
+/** Milestones that did not happen are null. */
 export function storyJson(account: FaultAccount): object {
   const { fromUs, untilUs, noticedUs, leader, write, wellUs, sentences, problems, earlierProblems } = account
   const afterMs = (us: number | undefined): number | null => (us === undefined ? null : (us - fromUs) / 1000)

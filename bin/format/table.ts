@@ -1,6 +1,6 @@
-// Table: rows of text in aligned columns, three spaces apart, as kubectl prints them.
+// Formats rows of text in aligned columns, three spaces apart, as kubectl does.
 
-/** Lines, the head first. Columns are as wide as their widest cell; nothing is cut. */
+/** Each column is as wide as its widest cell; nothing is truncated. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [head, ...rows]
   const widths = head.map((_, column) => Math.max(...all.map(row => (row[column] ?? '').length)))

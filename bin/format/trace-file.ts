@@ -1,6 +1,5 @@
-// Trace file: what happened in a simulated run, written as a trace that the page can open.
-//
-// It is written as it comes, so that memory does not grow with the run; a name that ends in `.gz` is compressed.
+// Writes a simulated run to a trace file that the playground can open.
+// Records are streamed, so memory does not grow with the run. A file whose name ends in `.gz` is compressed.
 
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
@@ -10,7 +9,6 @@ import { type TraceHead, type TraceRecord, traceLine, traceVersion } from '../..
 
 const pieceLength = 1 << 20
 
-/** All at once. */
 export function writeTrace(name: string, title: string, records: readonly TraceRecord[]): void {
   const file = new TraceFile(name, title)
   for (const record of records) file.write(record)
@@ -42,7 +40,7 @@ export class TraceFile {
     closeSync(this.#file)
   }
 
-  // Several compressed pieces, one after the other, are one compressed file.
+  // Concatenated gzip members form a valid gzip file.
   #flush(): void {
     writeSync(this.#file, this.#isCompressed ? gzipSync(this.#text) : Buffer.from(this.#text))
     this.#text = ''

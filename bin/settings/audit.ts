@@ -1,4 +1,4 @@
-// Audit settings: where the audit log goes, and how, as kube-apiserver's flags say it (apiserver, pkg/server/options/audit.go).
+// Reads kube-apiserver's audit flags (apiserver, pkg/server/options/audit.go).
 
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import * as path from 'node:path'
@@ -20,7 +20,7 @@ export async function auditOf(given: Given): Promise<AuditSettings | undefined> 
   const [log, webhook] = [logOf(given), webhookOf(given)]
   if (policyFile === undefined && log === undefined && webhook === undefined) return undefined
   if (policyFile === undefined || (log === undefined && webhook === undefined))
-    throw new Error('--audit-policy-file says what is written down, --audit-log-path or --audit-webhook-config-file where: both are needed')
+    throw new Error('auditing needs both --audit-policy-file and a destination: --audit-log-path or --audit-webhook-config-file')
   const { auditPolicyOf } = await import('../../lib/kubernetes/apiserver/index.js')
   const read = auditPolicyOf(plainOf('audit-policy-file', policyFile))
   if (!read.ok) throw faulty('audit-policy-file', policyFile, read.faults)
@@ -40,7 +40,7 @@ function logOf(given: Given): AuditSettings['log'] {
     path: file === '-' ? file : writable(path.resolve(file)),
     rotation,
     format: given.choice('audit-log-format', ['json', 'legacy']) ?? 'json',
-    // Upstream's requests wait for the log; here they do if that is asked for.
+    // Upstream blocks requests on the log by default; kabuki does so only on request.
     delivery: deliveryOf(given, 'log', { batchEventsMax: most, batchWaitMs: 0, isThrottled: false })
   }
 }
@@ -73,7 +73,7 @@ function deliveryOf(given: Given, to: 'log' | 'webhook', usual: Usual): Delivery
   const isThrottled = given.has(name('batch-throttle-enable')) ? given.isOn(name('batch-throttle-enable')) : usual.isThrottled
   const eventBytesMax = given.count(name('truncate-max-event-size'), eventBytesDefault, positive)
   const batchBytesMax = given.count(name('truncate-max-batch-size'), batchBytesDefault, positive)
-  if (batchBytesMax < eventBytesMax) throw new Error(`--${name('truncate-max-batch-size')} must not be less than that of an event`)
+  if (batchBytesMax < eventBytesMax) throw new Error(`--${name('truncate-max-batch-size')} must not be less than the maximum event size`)
   return {
     mode: given.choice(name('mode'), modes) ?? 'batch',
     waitingMax: given.count(name('batch-buffer-size'), waitingDefault, positive),
@@ -89,7 +89,7 @@ function deliveryOf(given: Given, to: 'log' | 'webhook', usual: Usual): Delivery
   }
 }
 
-/** As upstream, who cannot write does not start. */
+/** As in upstream, an unwritable log prevents the start. */
 function writable(file: string): string {
   try {
     mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 })

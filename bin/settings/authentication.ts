@@ -1,4 +1,4 @@
-// Authentication settings: who says who somebody is, as kube-apiserver's flags name them (kubernetes, pkg/kubeapiserver/options/authentication.go).
+// Reads kube-apiserver's authentication flags (kubernetes, pkg/kubeapiserver/options/authentication.go).
 
 import * as path from 'node:path'
 import type { ApiserverSettings, IssuerSettings } from '../../lib/kubernetes/apiserver/index.js'
@@ -30,7 +30,7 @@ async function authenticationOf(given: Given): Promise<Settings['authentication'
   if (!found.ok) throw faulty(flag, file, found.faults)
   const { configuration } = found
   if (configuration.anonymity !== undefined && anonymity !== undefined)
-    throw new Error(`--anonymous-auth says what ${file} says: leave one of them out`)
+    throw new Error(`anonymous access is set by both --anonymous-auth and ${file}: remove one of the two`)
   return { ...configuration, anonymity: configuration.anonymity ?? anonymity, file: path.resolve(file) }
 }
 
@@ -40,7 +40,7 @@ function issuerOf(given: Given): IssuerSettings | undefined {
   if (url === undefined || clientId === undefined) throw new Error('--oidc-issuer-url and --oidc-client-id must be specified together')
   if (!url.startsWith('https://')) throw new Error(`--oidc-issuer-url: ${url} must be an https URL`)
   const claim = given.text('oidc-username-claim') ?? 'sub'
-  // As upstream: names of a provider that has no other prefix begin with its URL, unless they are addresses; `-`: with nothing.
+  // As in upstream, the default prefix is the issuer's URL, except for email addresses. `-` means no prefix.
   const usual = claim === 'email' ? '' : `${url}#`
   const prefix = given.text('oidc-username-prefix') ?? usual
   const groups = given.text('oidc-groups-claim')
@@ -56,7 +56,7 @@ function issuerOf(given: Given): IssuerSettings | undefined {
     extra: [],
     requiredClaims: given.list('oidc-required-claim').map(pair => {
       const at = pair.indexOf('=')
-      if (at < 1) throw new Error(`--oidc-required-claim: ${JSON.stringify(pair)} is no key=value`)
+      if (at < 1) throw new Error(`--oidc-required-claim: ${JSON.stringify(pair)} is not key=value`)
       return { claim: pair.slice(0, at), value: pair.slice(at + 1) }
     }),
     claimRules: [],

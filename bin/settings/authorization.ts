@@ -1,4 +1,4 @@
-// Authorization settings: who says what somebody may do, as kube-apiserver's flags name them (kubernetes, pkg/kubeapiserver/options/authorization.go).
+// Reads kube-apiserver's authorization flags (kubernetes, pkg/kubeapiserver/options/authorization.go).
 
 import type { ApiserverSettings } from '../../lib/kubernetes/apiserver/index.js'
 import type { Given } from './given.js'
@@ -12,17 +12,17 @@ const modes = ['RBAC', 'Node', 'Webhook', 'AlwaysAllow', 'AlwaysDeny']
 const webhookFile = 'authorization-webhook-config-file'
 const [allowedMs, deniedMs, timeoutMs] = [300_000, 30_000, 30_000] // As upstream's.
 
-/** Undefined: the usual ones. */
+/** Returns undefined for the default authorizers. */
 export async function authorizersOf(given: Given): Promise<Authorizers | undefined> {
   const flag = 'authorization-config'
   const file = given.text(flag)
   const wanted = given.list('authorization-mode')
   const unknown = wanted.find(mode => !modes.includes(mode))
-  if (unknown !== undefined) throw new Error(`--authorization-mode ${unknown} is not built: ${modes.join(', ')} are`)
+  if (unknown !== undefined) throw new Error(`--authorization-mode ${unknown} is not supported: use ${modes.join(', ')}`)
   if (file === undefined) {
     if (wanted.includes('Webhook') !== given.has(webhookFile))
-      throw new Error(`--authorization-mode=Webhook and --${webhookFile} need each other`)
-    // Roles and nodes are there anyway: kubelets cannot do without.
+      throw new Error(`--authorization-mode=Webhook and --${webhookFile} must be used together`)
+    // RBAC and Node are the default, because kubelets need both.
     return wanted.every(mode => mode === 'RBAC' || mode === 'Node') ? undefined : wanted.map(mode => byMode(given, mode))
   }
   if (wanted.length > 0 || given.has(webhookFile))

@@ -1,10 +1,9 @@
-// FileText: a file that an option names, as text.
+// Reads the text of a file that an option names.
 
 import { readFileSync } from 'node:fs'
 import { savedText } from '../../lib/runtime/std/index.js'
 import { unreadable } from '../output.js'
 
-/** Throws an Error that says what to do. */
 export function textOf(file: string): string {
   try {
     return savedText(readFileSync(file))

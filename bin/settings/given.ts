@@ -1,11 +1,11 @@
-// Given: what a command line says of kube-apiserver's flags, each read as what it is to be. A value that is none throws an Error that names the flag.
+// Reads the values of kube-apiserver's flags by type. An invalid value throws an Error that names the flag.
 
 import { parseDuration } from '../../lib/runtime/std/index.js'
 
 export class Given {
   readonly #values: Readonly<Record<string, readonly string[]>>
 
-  /** By flag, without `--`, all values that it was given; a switch has `true` or `false`. */
+  /** Maps each flag, without `--`, to all its values. A switch has `true` or `false`. */
   constructor(values: Readonly<Record<string, readonly string[]>>) {
     this.#values = values
   }
@@ -21,7 +21,7 @@ export class Given {
   choice<T extends string>(name: string, choices: readonly T[]): T | undefined {
     const text = this.text(name)
     if (text === undefined || choices.includes(text as T)) return text as T | undefined
-    throw new Error(`--${name}: ${JSON.stringify(text)} is none of ${choices.join(', ')}`)
+    throw new Error(`--${name}: ${JSON.stringify(text)} is not one of ${choices.join(', ')}`)
   }
 
   isOn(name: string): boolean {
@@ -32,17 +32,17 @@ export class Given {
     const text = this.text(name)
     if (text === undefined) return fallback
     if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text)
-    throw new Error(`--${name}: ${JSON.stringify(text)} is no whole number from ${least} to ${most}`)
+    throw new Error(`--${name}: ${JSON.stringify(text)} is not a whole number from ${least} to ${most}`)
   }
 
   durationMs(name: string, fallbackMs: number): number {
     const text = this.text(name)
     const ms = text === undefined ? fallbackMs : parseDuration(text)
-    if (ms === undefined) throw new Error(`--${name}: ${JSON.stringify(text)} is no duration such as 500ms, 30s or 5m`)
+    if (ms === undefined) throw new Error(`--${name}: ${JSON.stringify(text)} is not a duration such as 500ms, 30s or 5m`)
     return ms
   }
 
-  /** With commas between, or given several times. */
+  /** Accepts comma-separated values and repeated flags. */
   list(name: string): readonly string[] {
     return (this.#values[name] ?? []).flatMap(value => value.split(',')).filter(value => value !== '')
   }

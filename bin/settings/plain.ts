@@ -1,9 +1,8 @@
-// Plain: a file of YAML or JSON that an option names, as plain data, as Go reads it: `no` is false.
+// Parses a YAML or JSON file that an option names, with Go's rules: `no` is false.
 
 import { readSettings } from '../../lib/kubernetes/yaml/index.js'
 import { textOf } from './file-text.js'
 
-/** Throws an Error that names the option and says what is wrong. */
 export function plainOf(flag: string, file: string): unknown {
   const text = textOf(file)
   try {

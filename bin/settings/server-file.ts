@@ -1,5 +1,4 @@
-// ServerFile: a file in the form of a kubeconfig that says which server to ask, whom to believe and how to show who asks: what kube-apiserver's flags
-// for webhooks name (client-go, tools/clientcmd).
+// Reads the kubeconfig that a webhook flag of kube-apiserver names: the server, its CA and the credentials (client-go, tools/clientcmd).
 
 import * as path from 'node:path'
 import type { ConfiguredServer } from '../../lib/kubernetes/apiserver/index.js'
@@ -20,20 +19,19 @@ const known = {
   user: ['client-certificate', 'client-certificate-data', 'client-key', 'client-key-data', 'token', 'tokenFile', 'username', 'password']
 }
 
-/** Throws an Error that says what is wrong with it. */
 export function serverOf(flag: string, file: string): ConfiguredServer {
   const fail = (why: string): Error => new Error(`--${flag} ${file}: ${why}`)
   const config = (plainOf(flag, file) ?? {}) as Config
   const context = config.contexts?.find(({ name }) => name === config['current-context'])?.context
-  if (context === undefined) throw fail('it has no current-context that is among its contexts')
+  if (context === undefined) throw fail('current-context is missing or does not name a context')
   const cluster = config.clusters?.find(({ name }) => name === context.cluster)?.cluster
-  if (cluster === undefined) throw fail(`it has no cluster ${JSON.stringify(context.cluster)}`)
+  if (cluster === undefined) throw fail(`cluster ${JSON.stringify(context.cluster)} is not defined`)
   const user = config.users?.find(({ name }) => name === context.user)?.user ?? {}
   for (const [what, values] of Object.entries({ cluster, user })) {
     const unknown = Object.keys(values).find(name => !known[what as keyof typeof known].includes(name))
-    if (unknown !== undefined) throw fail(`${what}: ${unknown} is not known here`)
+    if (unknown !== undefined) throw fail(`${what}: ${unknown} is not supported`)
   }
-  /** Beside the file, or in it. */
+  /** The PEM text is either inline or in a file relative to the kubeconfig. */
   const pemOf = (values: Values, name: string): string | undefined => {
     const [data, named] = [values[`${name}-data`], values[name]]
     if (typeof data === 'string') return Buffer.from(data, 'base64').toString()
@@ -43,7 +41,7 @@ export function serverOf(flag: string, file: string): ConfiguredServer {
   try {
     url = new URL(String(cluster.server))
   } catch {
-    throw fail(`server: ${JSON.stringify(cluster.server)} is no URL`)
+    throw fail(`server: ${JSON.stringify(cluster.server)} is not a URL`)
   }
   if (url.protocol !== 'https:' && url.protocol !== 'http:') throw fail('server: must be an http or https URL')
   const host = url.hostname.replace(/^\[|\]$/g, '')

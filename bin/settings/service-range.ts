@@ -1,4 +1,4 @@
-// ServiceRange: where services may have their addresses, as `--service-cluster-ip-range` has it: a range of IPv4 or IPv6, or one of each.
+// Validates `--service-cluster-ip-range`: an IPv4 range, an IPv6 range, or one of each.
 
 import { familyOf, parseIpRange } from '../../lib/runtime/std/index.js'
 
@@ -6,7 +6,7 @@ const sizeBitsMax = 20 // As upstream: a million addresses are enough.
 const sizeBitsMin = 3
 
 export const rangeForm =
-  'a range such as 10.0.0.0/24, from /12 to /29, or fd00::/112, from /108 to /125, or one of each family, the first family first: 10.0.0.0/24,fd00::/112'
+  'a range such as 10.0.0.0/24 (/12 to /29) or fd00::/112 (/108 to /125), or one of each with the primary family first: 10.0.0.0/24,fd00::/112'
 
 export function isServiceRange(text: string): boolean {
   const ranges = text.split(',')

@@ -1,11 +1,11 @@
-// Settings: what kube-apiserver's flags say of the audit log, of encryption and of who somebody is: read and checked before anything starts.
-// `kabuki up` and the kube-apiserver of `kabuki envtest` take the same.
+// Reads and validates kube-apiserver's audit, encryption, authentication and authorization flags before anything starts.
+// `kabuki up` and the kube-apiserver of `kabuki envtest` share it.
 
 import * as path from 'node:path'
 import type { ApiserverSettings } from '../../lib/kubernetes/apiserver/index.js'
 import { Given } from './given.js'
 
-/** By flag, without `--`, all values that it was given. Throws an Error that says what is wrong, and where. What reads files is loaded when there is one. */
+/** `flags` maps each flag, without `--`, to all its values. The code for a group of flags is loaded only if one of them is set. */
 export async function settingsOf(flags: Readonly<Record<string, readonly string[]>>): Promise<ApiserverSettings> {
   const given = new Given(flags)
   const isAudited = Object.keys(flags).some(name => name.startsWith('audit-'))

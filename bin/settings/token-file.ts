@@ -1,4 +1,4 @@
-// TokenFile: `--token-auth-file users.csv`: users of the API who show a token that stands in it.
+// Reads the static tokens of `--token-auth-file users.csv`.
 
 import type { ListedToken } from '../../lib/kubernetes/apiserver/index.js'
 import { textOf } from './file-text.js'

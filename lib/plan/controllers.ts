@@ -1,12 +1,12 @@
-// Controllers: those of users, which `kabuki controller add` has brought into a cluster.
+// Describes the controllers that users add with `kabuki controller add`.
 
 import type { Resource } from '../kubernetes/client/index.js'
 
 export interface AddedController {
   readonly name: string
-  /** Of its compiled module. */
+  /** The URL of its compiled module. */
   readonly url: string
-  /** The resource of the kind that it is for, then those of the kinds that it owns. */
+  /** The resource that it reconciles, followed by the resources that it owns. */
   readonly watched: readonly Resource[]
 }
 

@@ -1,4 +1,4 @@
-// plan: the shape of a cluster, and the actors, threads and machines that it comes to. Pure.
+// Describes a cluster's shape, and turns it into actors, threads and machines. Pure.
 
 export { type AddedController, controllerMachine } from './controllers.js'
 export { simulatedGround } from './ground.js'

@@ -1,6 +1,5 @@
-// Nodes: which nodes a cluster has: those that its shape counts, without the removed ones, and those that were added. Pure.
-//
-// The number in a node's name decides its addresses, so a node keeps them whatever comes and goes beside it.
+// Computes a cluster's nodes: the ones that its shape counts, minus removed nodes, plus added nodes. Pure.
+// The number in a node's name decides its addresses, so they stay the same when other nodes are added or removed.
 
 import { memberName, memberOf } from '../kubernetes/names/index.js'
 import type { ClusterShape } from './shape.js'
@@ -10,7 +9,7 @@ export interface AddedNode {
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
   readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[]
-  /** It replaces the default of each resource that it names. */
+  /** Overrides the default capacity of each resource that it names. */
   readonly capacity: Readonly<Record<string, string>>
 }
 
@@ -30,7 +29,7 @@ export const nodesMax: Readonly<Record<ClusterShape['runtime'], number>> = { 'st
 
 export const control = (index: number, member?: number): string => memberName(`control-${index}`, member)
 export const worker = (index: number, member?: number): string => memberName(`worker-${index + 1}`, member)
-/** Counts from 0, within its member. NaN: no node can have that name. */
+/** Counts from 0 within a member. Returns NaN for an invalid node name. */
 export const workerIndex = (name: string): number => Number(/^(?:m[1-9]-)?worker-([1-9]\d{0,5})$/.exec(name)?.[1]) - 1
 
 /** In rising order. A node that has no addresses under this runtime is left out. */

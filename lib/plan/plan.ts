@@ -1,5 +1,4 @@
-// Plan: turns a cluster's shape into data: which actor runs in which thread on which machine, with which arguments, in which order.
-//
+// Turns a cluster's shape into a plan: which actor runs in which thread on which machine, with which arguments and in which order.
 // It names actors and imports none. The roster checks at compile time that each actor takes the arguments that it is given here.
 
 import type { RangePlace } from '../io/sockets/index.js'
@@ -28,13 +27,12 @@ import { addedNode, control, hasNodes, nodeIndexes, nodesMax, wiredNodes, worker
 import type { ClusterShape } from './shape.js'
 import { matesOf, shared } from './shared-threads.js'
 
-/** One child of a supervisor. */
 export interface ChildSpec {
   readonly address: string
   readonly actor: string // Its name in the roster.
   readonly args: unknown
   readonly thread: string
-  /** Not started before somebody needs it. */
+  /** Not started until it is needed. */
   readonly onDemand?: true
 }
 
@@ -46,8 +44,8 @@ export interface MachinePlan {
 }
 
 export interface ClusterPlan {
-  readonly machines: readonly MachinePlan[] // In the order of their start.
-  /** The cluster's addresses: to be known before anybody listens or dials. */
+  readonly machines: readonly MachinePlan[] // In start order.
+  /** The cluster's address ranges, which must be known before anything listens or dials. */
   readonly places: readonly RangePlace[]
 }
 
@@ -66,11 +64,11 @@ export interface PlannedArgs {
 }
 
 const leaseRenewMsMax = 10_000
-const leasesTogetherMax = 100 // With a thousand renewals under way at once, much of them outlives the young generation.
+const leasesTogetherMax = 100 // With a thousand renewals at once, many of their objects outlive the young generation.
 const monitorPeriodMsMax = 5_000
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 const etcdStorage = (index: number, { member }: ClusterGround): string => `${control(index, member)}/etcd-storage`
-/** The plan knows where an actor is, and not its protocol: this address fits any. */
+/** The plan knows an actor's address but not its protocol, so this reference fits any protocol. */
 const refTo = (address: string) => address as Ref<never>
 const own = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
 
@@ -98,7 +96,7 @@ const placesOf = (shape: ClusterShape, ground: ClusterGround): readonly RangePla
     shape.apiservers === 1 ? apiHost(ground) : undefined
   )
 
-/** A short grace period asks for heartbeats and looks at them that are as much more frequent. */
+/** A shorter grace period needs proportionally more frequent checks. */
 const nodeTiming = ({ nodeGraceMs }: ClusterShape): Partial<ControllerOptions> => ({
   nodeMonitorGracePeriodMs: nodeGraceMs,
   nodeMonitorPeriodMs: Math.min(monitorPeriodMsMax, nodeGraceMs / 8)
@@ -109,7 +107,7 @@ const zonesOf = ({ nodes, zones }: ClusterShape): Record<string, string> =>
 
 /** The supervisor of all machines' supervisors. */
 export const clusterSupervisor = refTo('root/cluster')
-/** What that one starts for a machine. */
+/** The spec of one machine's supervisor. */
 export const supervisorSpec = ({ name, children }: MachinePlan): ChildSpec => ({
   address: `root/${name}`,
   actor: 'supervisor',
@@ -131,7 +129,7 @@ function controlPlane(shape: ClusterShape, ground: ClusterGround, index: number)
     for (const { actor, args: its } of args.beside)
       children.push({ address: `${machine}/${actor}`, actor, args: its, thread: `${machine}/store` })
   }
-  // Each apiserver has its own way to a real etcd: what befalls one leaves the others alone.
+  // Each API server has its own connection to a real etcd, so a fault in one does not affect the others.
   if (shape.etcd !== undefined && index < shape.apiservers) children.push(own(etcdStorage(index, ground), 'etcd-storage', shape.etcd))
   if (index < shape.apiservers) children.push(own(`${machine}/apiserver`, 'apiserver', apiserverArgs(shape, ground, index)))
   if (index < shape.controllerManagers)
@@ -155,22 +153,22 @@ const storeArgs = (shape: ClusterShape, ground: ClusterGround) => ({
   ...(shape.historyMs > 0 && { compactEveryMs: shape.historyMs })
 })
 
-/** The same for all: from its own machine's name each knows its member and its port. */
+/** The same for all members: each derives its store member and port from its machine's name. */
 const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterShape, { clusterId, tls }: ClusterGround) => ({
   cluster: clusterId,
   listen: { address: '127.0.0.1', firstPort: etcdPort, ...(etcdInsecure ? {} : { tls }) }
 })
 
-/** Other kabukis may be members of this cluster, now or later. They cannot share Services that are on this one's loopback addresses. */
+/** Whether other kabuki processes may join this cluster. They cannot share Services on this process's loopback addresses. */
 export const isShared = ({ etcd, advertiseAddress, serviceCidr }: ClusterShape): boolean =>
   etcd !== undefined && (advertiseAddress !== undefined || serviceCidr !== '')
-/** On other machines a process with this member's names may run unseen. */
+/** Another machine may be running a process with this member's names. */
 const startIdOf = ({ etcd }: ClusterShape, { isAdvertised, startId }: ClusterGround) =>
   etcd !== undefined && isAdvertised === true && startId !== undefined ? { startId } : {}
 
 function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
   const hasFabric = shape.runtime !== 'simulated' && hasNodes(shape, ground)
-  // Whoever leads does so for the nodes of other machines too.
+  // The leader also manages the nodes on other machines.
   const hasPods = hasNodes(shape, ground) || ground.isAdvertised === true || isShared(shape)
   const options: Partial<ControllerOptions> = {
     ...nodeTiming(shape),
@@ -237,7 +235,7 @@ function settingsOf({ settings, schedulerConfiguration }: ClusterShape): Cluster
   return leaderElection?.resourceName ? { ...settings, schedulerLease: leaderElection.resourceName } : settings
 }
 
-/** What the addresses of a node and its pods begin with, one of each family. */
+/** The address prefixes of a node and its pods, one for each IP family. */
 function prefixesOf({ runtime, loopbackPods, serviceCidr }: ClusterShape, ground: ClusterGround, index: number): readonly string[] {
   const isLoopback = runtime !== 'simulated' || (loopbackPods && ground.isAdvertised !== true && index < nodesMax['stand-in'])
   const four = isLoopback ? nodePrefix(ground, index) : simulatedPrefix(ground.member ?? 0, index)
@@ -266,7 +264,7 @@ function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) 
   const machine = worker(index, ground.member)
   const [podPrefix = '', twinPrefix] = prefixesOf(shape, ground, index)
   const mates = matesOf(shape, ground, index)
-  const leaseRenewMs = Math.min(leaseRenewMsMax, shape.nodeGraceMs / 4) // Several within the grace, as upstream.
+  const leaseRenewMs = Math.min(leaseRenewMsMax, shape.nodeGraceMs / 4) // Several renewals per grace period, as in upstream.
   const added = addedNode(ground, index)
   return {
     node: machine,
@@ -290,7 +288,7 @@ function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) 
     ...(ground.kubelets !== undefined &&
       shape.runtime !== 'simulated' && { tls: { ...ground.kubelets.server, clientCaPem: ground.tls.clientCaPem } }),
     leaseRenewMs,
-    // One group after the other.
+    // Groups of nodes renew their leases in turn.
     ...(mates !== undefined && {
       togetherAtMs: Math.round((leaseRenewMs * (index - ((index - mates.first) % leasesTogetherMax))) / shape.nodes)
     })
@@ -309,13 +307,13 @@ function kubeProxyArgs(shape: ClusterShape, ground: ClusterGround, index: number
   }
 }
 
-/** On a machine of its own, it can be cut off alone. */
+/** A controller gets its own machine, so that it can be cut off alone. */
 function controllerPlan({ name, url, watched }: AddedController, apiservers: readonly Ref<never>[]): MachinePlan {
   const machine = controllerMachine(name)
   return { name: machine, children: [own(`${machine}/reconciler`, `reconciler:${url}`, { apiservers, watched })] }
 }
 
-/** What is on no machine that can fail: the wire, and the page that shows it all. */
+/** The actors on no machine that can fail: the network fabric and the dashboard. */
 function root(shape: ClusterShape, ground: ClusterGround): ChildSpec[] {
   const { page } = ground
   const hasWire = shape.runtime !== 'simulated' && (hasNodes(shape, ground) || shape.apiservers > 1)
@@ -323,7 +321,6 @@ function root(shape: ClusterShape, ground: ClusterGround): ChildSpec[] {
   return page === undefined ? fabric : [...fabric, { ...own(dashboard, 'dashboard', dashboardArgs(shape, ground, page)), onDemand: true }]
 }
 
-/** Who serves the page, and who starts it. */
 export const dashboard = refTo('root/dashboard')
 export const rootSupervisor = refTo('root/root')
 
@@ -332,7 +329,7 @@ function dashboardArgs(shape: ClusterShape, ground: ClusterGround, { token, cont
   const stores = storesOf(shape)
   return {
     token,
-    title: `kabuki up: ${count(shape.nodes, 'node')}, ${shape.etcd === undefined ? count(stores.length, 'store') : 'kept in etcd'}`,
+    title: `kabuki up: ${count(shape.nodes, 'node')}, ${shape.etcd === undefined ? count(stores.length, 'store') : 'stored in etcd'}`,
     controlSocket,
     stores: (shape.etcd === undefined ? stores : upTo(shape.apiservers).map(index => etcdStorage(index, ground))).map(refTo),
     ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),

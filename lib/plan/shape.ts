@@ -1,4 +1,4 @@
-// Shape: the options that decide what a cluster consists of, and their defaults.
+// Defines the options that decide what a cluster consists of, and their defaults.
 
 import type { ModuleImage } from '../containers/images/index.js'
 import type { ApiserverSettings, ListedToken } from '../kubernetes/apiserver/index.js'
@@ -13,72 +13,72 @@ export interface ClusterShape {
   /** The zones of a simulated cloud; nodes are spread over them in order. Empty: there is no cloud. */
   readonly zones: readonly string[]
   readonly stores: number
-  /** A real etcd instead: then there are no stores. */
+  /** A real etcd that replaces the built-in store. */
   readonly etcd: EtcdStorageArgs | undefined
   readonly apiservers: number
   readonly controllerManagers: number
-  /** Names, as kube-controller-manager's `--controllers` has them: `*`, a name, or one with `-` before it. */
+  /** Names in the syntax of kube-controller-manager's `--controllers`: `*`, `name` or `-name`. */
   readonly controllers: readonly string[]
   readonly schedulers: number
-  /** A KubeSchedulerConfiguration as plain data, without faults; undefined: upstream's defaults. */
+  /** A valid KubeSchedulerConfiguration as plain data. Undefined selects upstream's defaults. */
   readonly schedulerConfiguration: unknown
-  /** JS modules of the user's that have a say in where pods go. */
+  /** JS modules that filter or score nodes. */
   readonly schedulerPlugins: readonly UserPlugin[]
-  /** What runs a pod that names no RuntimeClass. Nodes with `runc` have the stand-in runtime as well. */
+  /** The runtime for pods without a RuntimeClass. Nodes with `runc` also have the stand-in runtime. */
   readonly runtime: 'stand-in' | 'simulated' | 'runc'
   readonly unknownImages: 'fail' | 'simulate'
   /**
-   * Under the simulated runtime, pods have addresses of 127.0.0.0/8 as under the other, so that a program that dials a pod stays on this machine.
-   * Otherwise, and from the 255th node on, they have addresses of 10.0.0.0/8, which has room for thousands of nodes.
+   * With the simulated runtime, gives pods addresses in 127.0.0.0/8, so that a program that dials a pod stays on this machine.
+   * Otherwise, and from the 255th node on, pods get addresses in 10.0.0.0/8, which has room for thousands of nodes.
    */
   readonly loopbackPods: boolean
-  /** How long a pod takes to start, and a container to stop, on top of what they really take; cluster clock. */
+  /** Extra cluster time that a pod takes to start and a container takes to stop. */
   readonly podDelayMs: number
-  /** JS modules of the user's that run as images. */
+  /** JS modules that run as images. */
   readonly images: readonly ModuleImage[]
-  /** A directory of the user's: the pods that its files say run on every node. */
+  /** A directory of static pod manifests. The pods run on every node. */
   readonly podManifests: string | undefined
-  /** A URL that answers with a pod or a PodList, which run on every node. */
+  /** A URL that returns a Pod or PodList. The pods run on every node. */
   readonly manifestUrl: string | undefined
-  /** Sent along to it, as `name:value`. */
+  /** Headers for `manifestUrl`, as `name:value`. */
   readonly manifestUrlHeaders: readonly string[]
-  /** Where drivers of devices find the kubelets: each has a directory there, called as its node. */
+  /** Where CSI and device drivers find the kubelets. Each kubelet has a subdirectory named after its node. */
   readonly kubeletRoot: string | undefined
-  /** How long a node may be silent before it counts as NotReady; cluster clock. */
+  /** How long, in cluster time, a node can be unresponsive before it becomes NotReady. */
   readonly nodeGraceMs: number
-  /** How much the store may hold. 0: 2 GiB, or as much as the memory has room for. */
+  /** The store's size limit. 0 means 2 GiB, or as much as fits in memory. */
   readonly storeQuotaBytes: number
-  /** The memory budget of each thread. 0: enough for a full store. */
+  /** Each thread's memory budget. 0 means enough for a full store. */
   readonly threadMemoryBytes: number
-  /** For how long each store keeps what happened, unless it is too much; 0: the store's default. */
+  /** How long each store member keeps its history, unless it grows too large. 0 selects the store's default. */
   readonly historyMs: number
-  /** Each store member answers etcd's API, the first on this port, the others on those after it. 0: none does. */
+  /** Store members serve etcd's API on consecutive ports starting with this one. 0 turns this off. */
   readonly etcdPort: number
-  /** etcd's API is served in plain text, to everybody on this machine. */
+  /** Serves etcd's API without TLS, to every user of this machine. */
   readonly etcdInsecure: boolean
-  /** Users who show a token that stands in a file of the user's. */
+  /** Static tokens, as in `--token-auth-file`. */
   readonly listedTokens: readonly ListedToken[]
-  /** Admission plugins that are off by default, to be turned on. */
+  /** Admission plugins to enable that are off by default. */
   readonly admissionPlugins: readonly string[]
   readonly proxyMode: ProxyMode
   readonly disabledAdmissionPlugins: readonly string[]
   readonly settings: ApiserverSettings
-  /** Upstream's features, on or off: `{ ImageVolume: true }`. */
+  /** Kubernetes feature gates, such as `{ ImageVolume: true }`. */
   readonly featureGates: Switches
-  /** Upstream's versions of API groups: `{ 'api/beta': true }`. */
+  /** API versions to enable or disable, such as `{ 'api/beta': true }`. */
   readonly runtimeConfig: Switches
-  /** Whoever has no role may do everything that is not denied. */
+  /** Allows every request that is not explicitly denied, even from users without a role. */
   readonly allowsAll: boolean
   /**
-   * Where Services get their addresses: `10.96.0.0/16`, `fd00:10:96::/112`, or both with a comma; '': loopback addresses that the cluster has to
-   * itself. The cluster has these IP families, in this order.
+   * The address range for Services: `10.96.0.0/16`, `fd00:10:96::/112`, or both separated by a comma. '' selects loopback addresses
+   * that only this cluster uses. The ranges set the cluster's IP families and their order.
    */
   readonly serviceCidr: string
-  /** The address of this machine at which the API is served to other machines. Undefined: nothing listens beyond loopback. */
+  /** The local address at which other machines reach the API. If undefined, the cluster listens only on loopback. */
   readonly advertiseAddress: string | undefined
-  /** `one`: the control plane shares a thread. It starts sooner, takes less memory, and does less at once. */
+  /** With `one`, the control plane shares a thread. It starts faster and uses less memory, but does less in parallel. */
   readonly threads: 'each' | 'one'
-  /** `one`: the kubelets and kube-proxies of the first eight nodes share a thread. It takes less memory, and they all end if one hangs. */
+  /** With `one`, the first eight nodes' kubelets and kube-proxies share a thread. This saves memory, but a hang stops them all. */
   readonly nodeThreads: 'each' | 'one'
 }
 

@@ -1,5 +1,4 @@
-// SharedThreads: which kubelets and kube-proxies run in one thread.
-//
+// Decides which kubelets and kube-proxies share a thread.
 // By default each has its own thread on the first eight nodes, so a fault or a hang of one does not affect another. Further nodes share
 // threads, because each thread takes about 13 MB and 60 ms to start. The actors that run containers never share a thread: a paused
 // machine must stop its containers' programs, which are not actors.

@@ -18,29 +18,29 @@ const cut = ['a>b', 'b>a']
 const alone = [...cut, 'b>c', 'c>b']
 
 const pressed = { subject: 'nodes/b', text: 'Node b: DiskPressure' }
-const blind = { subject: 'api', text: 'nodes and workloads cannot be judged' }
+const blind = { subject: 'api', text: 'nodes and workloads cannot be checked' }
 
 const cases = [
   [{}, { problems: [pressed] }, ['Node b: DiskPressure']],
-  [{ problems: [pressed] }, {}, ['over: Node b: DiskPressure']],
+  [{ problems: [pressed] }, {}, ['resolved: Node b: DiskPressure']],
   [{ problems: [pressed] }, { problems: [blind] }, [blind.text]],
   [{}, { machines: machines('up', 'down'), problems: [{ subject: 'b', text: 'b is down' }] }, ['b is down']],
   [{}, {}, []],
   [{}, { machines: machines('down') }, ['a is down']],
-  [{ machines: machines('down') }, {}, ['a runs again']],
+  [{ machines: machines('down') }, {}, ['a is running again']],
   // The machine says it all.
   [{}, { machines: machines('paused'), actors: [actor('a/store', { state: 'paused' }), actor('b/store')] }, ['a is paused']],
   [{}, { actors: [actor('a/store'), actor('b/store', { state: 'down' })] }, ['b/store is down']],
-  [{}, { actors: [actor('a/store'), actor('b/store', { restarts: 1 })] }, ['b/store was started again']],
+  [{}, { actors: [actor('a/store'), actor('b/store', { restarts: 1 })] }, ['b/store restarted']],
   [{ actors: [actor('b/api', { ready: false })] }, { actors: [actor('b/api', { ready: true })] }, ['b/api is ready']],
-  [{ actors: [actor('b/api', { state: 'paused' })] }, { actors: [actor('b/api')] }, ['b/api goes on']],
-  [{}, { leaders: {} }, ['no store leads']],
-  [{}, { leaders: { store: 'b/store' }, actors: [actor('a/store'), actor('b/store', { term: 2 })] }, ['b/store leads, term 2']],
+  [{ actors: [actor('b/api', { state: 'paused' })] }, { actors: [actor('b/api')] }, ['b/api resumed']],
+  [{}, { leaders: {} }, ['store has no leader']],
+  [{}, { leaders: { store: 'b/store' }, actors: [actor('a/store'), actor('b/store', { term: 2 })] }, ['b/store is the leader, term 2']],
   [{}, { cuts: cut }, ['a and b are cut off from each other']],
   [{}, { cuts: alone }, ['b is cut off from all others']],
-  [{ cuts: alone }, {}, ['b reaches the others again']],
-  [{ cuts: cut }, {}, ['a and b reach each other again']],
-  [{}, { actors: [...well.actors, container('c/x'), container('c/y')] }, ['c runs 2 containers, 0 before']]
+  [{ cuts: alone }, {}, ['b can reach the others again']],
+  [{ cuts: cut }, {}, ['a and b can reach each other again']],
+  [{}, { actors: [...well.actors, container('c/x'), container('c/y')] }, ['c runs 2 containers (was 0)']]
 ]
 
 for (const [before, after, says] of cases)

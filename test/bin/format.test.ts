@@ -88,7 +88,7 @@ api          https://127.0.0.1:6443
 kubeconfig   /d/kubeconfig
 cluster time 2026-01-01T00:00:00.000Z
 leaders      store control-0
-wrong        nothing
+problems     none
 
 MACHINE     STATE    RUNS
 control-0   up       store, apiserver
@@ -101,8 +101,8 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
   ] as const
   const wrong = renderOverview({ ...well, problems })
   t.equal(
-    wrong.slice(wrong.indexOf('wrong'), wrong.indexOf('\n\n')),
-    `wrong        worker-1/kube-proxy is held down:
+    wrong.slice(wrong.indexOf('problems'), wrong.indexOf('\n\n')),
+    `problems     worker-1/kube-proxy is held down:
                \`kabuki chaos resume worker-1/kube-proxy\`
              Pod default/web: \\u001b[2J
                one wrong nothing word word word word word word word word word

@@ -40,7 +40,7 @@ t.test('many seeds run side by side and are summed up', async t => {
   t.equal(status, 0)
   t.match(stdout, /^4 seeds, .* of virtual time in .*: 1 on one core\)\n\nwatch: 4 seeds, \d+ operations/)
   t.match(stdout, /\nexercised +election \d+/)
-  t.match(stdout, /\nNo promise was broken in 4 seeds/)
+  t.match(stdout, /\nNo guarantee was violated in 4 seeds/)
 })
 
 t.test('a file’s failure is made smaller, and the line that is printed repeats it', async t => {
@@ -55,12 +55,12 @@ t.test('a file’s failure is made smaller, and the line that is printed repeats
   t.ok(playground.includes(`&at=${failure.atUs / 1000}&`), playground)
   const { status, stdout } = sim(file, ...repeat.slice(repeat.indexOf('--seed')).split(' '), '--shrink', '0')
   t.equal(status, 1)
-  t.match(stdout, /s {2}fault: kill a .*\nbroken at [\d.]+s: reads and writes are linearizable\n.* read x = null: no order/s)
+  t.match(stdout, /s {2}fault: kill a .*\nviolated at [\d.]+s: reads and writes are linearizable\n.* read x = null: no order/s)
   t.ok(stdout.includes(`\nsee it happen: ${playground}\n`))
 })
 
 t.test('options of workloads, and faults that need Kubernetes, are refused for a file', async t => {
   const file = fileOf(register({ saves: true, faults: [] }))
-  t.match(sim(file, '--clients', '2'), { status: 1, stderr: /--clients is for kabuki’s own workloads/ })
+  t.match(sim(file, '--clients', '2'), { status: 1, stderr: /--clients only applies to built-in workloads/ })
   t.match(sim(file, '--faults', 'cut,shutdown'), { status: 1, stderr: /shutdown needs Kubernetes\. Use a list of kill, pause/ })
 })

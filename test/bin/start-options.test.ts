@@ -68,7 +68,7 @@ const refused: readonly (readonly [given: unknown, why: RegExp])[] = [
   [{ node: 2 }, /unknown option '--node=2'.*Did you mean --nodes/],
   [{ stores: 2 }, /'--stores <n>' argument '2' is invalid.*an odd number/],
   [{ nodes: 1.5 }, /a whole number from 0 to 5000/],
-  [{ nodes: 255 }, /addresses for 254 nodes with containers; --runtime simulated runs more/],
+  [{ nodes: 255 }, /at most 254 nodes can run containers; for more, use --runtime simulated/],
   [{ timeScale: 0 }, /a number above 0/],
   [{ port: 99_999 }, /a whole number from 1 to 65535/],
   [{ proxyMode: 'x' }, /Allowed choices are userspace/],
@@ -77,7 +77,7 @@ const refused: readonly (readonly [given: unknown, why: RegExp])[] = [
   [{ serviceCidr: '10.0.0.0/24,fd00::/64' }, /a range such as/],
   [{ podManifests: './none' }, /none does not exist/],
   [{ images: [{ name: 'a/b', url: './none.mjs' }] }, /none\.mjs does not exist/],
-  [{ flags: ['--detach'] }, /--detach is for the command/],
+  [{ flags: ['--detach'] }, /--detach only applies to the kabuki command/],
   [{ flags: ['nodes'] }, /too many arguments/],
   [{ schedulerConfiguration: { profile: [] } }, /profile/],
   [{ flags: [`--token-auth-file=${folder}/latin.csv`] }, /latin\.csv: line 2 is not UTF-8/]

@@ -1,4 +1,4 @@
-// Commands: writes docs/reference/commands.md from the program: `kabuki` as commander holds it, and envtest's two programs as their `--help` lists them.
+// Generates docs/reference/commands.md from commander's definition of `kabuki` and from the `--help` of envtest's two programs.
 
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -6,40 +6,40 @@ import { type Argument, Command, type Option } from 'commander'
 
 const opening = `# Commands and flags
 
-<!-- \`npm run docs\` writes this page from the program. Change a text in bin/, or in test/docs/commands.ts. -->
+<!-- \`npm run docs\` generates this page. To change it, edit bin/ or test/docs/commands.ts. -->
 
-Every command of \`kabuki\` with all its flags, including those that \`--help\` leaves out. Where kabuki is installed in a project, write \`npx kabuki\`.
-A duration is written as \`500ms\`, \`30s\`, \`5m\` or \`1h30m\`. See also the [options of \`startCluster\`](start-cluster.md#options) and the [environment variables](annotations.md#environment-variables).`
+This page lists every \`kabuki\` command and flag, including the flags that \`--help\` hides. If kabuki is installed in a project, run it as \`npx kabuki\`.
+Write durations as \`500ms\`, \`30s\`, \`5m\` or \`1h30m\`. See also the [options of \`startCluster\`](start-cluster.md#options) and the [environment variables](annotations.md#environment-variables).`
 
 /** Most commands have these, so the page describes them once. */
 const shared = ['--data-dir', '--output']
 
-/** The flags of envtest's programs that `kabuki up` has not, or has with another meaning. Their `--help` only names them. */
+/** Flags of envtest's programs that `kabuki up` lacks or that mean something else there. Their `--help` only names them. */
 const envtestFlags: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'kube-apiserver': {
-    '--authorization-mode': 'as for `kabuki up`; default: AlwaysAllow',
-    '--bind-address': 'the address of the API; default: 127.0.0.1',
-    '--cert-dir': 'where `apiserver.crt` and `apiserver.key` are; default: /var/run/kubernetes',
+    '--authorization-mode': 'the same as in `kabuki up`; default: AlwaysAllow',
+    '--bind-address': 'the address to serve the API on; default: 127.0.0.1',
+    '--cert-dir': 'the directory with `apiserver.crt` and `apiserver.key`; default: /var/run/kubernetes',
     '--controllers':
-      'which controllers run: `all`, or names as for `kabuki up`; default: `KABUKI_CONTROLLERS`, or [four](envtest.md#what-runs)',
-    '--disable-admission-plugins': 'admission plugins to turn off, with commas between',
-    '--enable-admission-plugins': 'admission plugins to turn on; one that is not built is refused',
-    '--etcd-servers': 'required: the `etcd` below, or a real one',
+      'the controllers to run: `all`, or names as in `kabuki up`; default: `KABUKI_CONTROLLERS`, or [four](envtest.md#what-runs)',
+    '--disable-admission-plugins': 'comma-separated admission plugins to disable',
+    '--enable-admission-plugins': 'admission plugins to enable; unsupported plugins are rejected',
+    '--etcd-servers': 'required: the URL of the `etcd` stand-in below, or of a real etcd',
     '--insecure-port': 'must be 0: the API is served over TLS only',
-    '--kubernetes-version': 'the [version](versions.md) that it serves; default: `KABUKI_KUBERNETES_VERSION`, or 1.34',
-    '--nodes': 'how many nodes run pods, up to 100; default: `KABUKI_NODES`, or 0',
-    '--plain': 'no controllers and no nodes, as in envtest',
-    '--secure-port': 'the port of the API, which must be free; default: 6443',
-    '--service-account-issuer': 'the issuer of service account tokens; needs the signing key',
-    '--service-account-key-file': 'accepted and not read: tokens are checked against the signing key',
-    '--service-account-signing-key-file': 'the key that signs service account tokens; needs the issuer',
-    '--service-cluster-ip-range': 'where Services get their addresses; default: 10.0.0.0/24',
-    '--tls-cert-file': 'the certificate that the API shows; default: `apiserver.crt` in `--cert-dir`',
-    '--tls-private-key-file': 'the key of that certificate; default: `apiserver.key` in `--cert-dir`'
+    '--kubernetes-version': 'the [version](versions.md) to serve; default: `KABUKI_KUBERNETES_VERSION`, or 1.34',
+    '--nodes': 'number of worker nodes, up to 100; default: `KABUKI_NODES`, or 0',
+    '--plain': 'run no controllers and no nodes, as in envtest',
+    '--secure-port': 'the API port, which must be free; default: 6443',
+    '--service-account-issuer': 'the issuer of service account tokens; requires the signing key',
+    '--service-account-key-file': 'accepted but ignored: tokens are checked against the signing key',
+    '--service-account-signing-key-file': 'the key that signs service account tokens; requires the issuer',
+    '--service-cluster-ip-range': 'the address range for Services; default: 10.0.0.0/24',
+    '--tls-cert-file': 'the API’s serving certificate; default: `apiserver.crt` in `--cert-dir`',
+    '--tls-private-key-file': 'the private key for `--tls-cert-file`; default: `apiserver.key` in `--cert-dir`'
   },
   etcd: {
-    '--data-dir': 'where the kube-apiserver keeps its data; default: default.etcd',
-    '--listen-client-urls': 'it answers `/health` and `/version` at the first of these; default: http://127.0.0.1:2379'
+    '--data-dir': 'where the kube-apiserver stand-in stores its data; default: default.etcd',
+    '--listen-client-urls': 'serve `/health` and `/version` at the first of these URLs; default: http://127.0.0.1:2379'
   }
 }
 
@@ -49,7 +49,7 @@ export async function commandsPage(): Promise<string> {
   const sections = [
     opening,
     table(['command', 'what it does'], commands.map(indexRowOf)),
-    '`kabuki --version` prints the version, and `kabuki help COMMAND` the help of a command. The last two sections are about the programs of `kabuki envtest`.',
+    '`kabuki --version` prints the version, and `kabuki help COMMAND` prints a command’s help. The last two sections describe the programs that `kabuki envtest` provides.',
     '## Common flags',
     flagTable(up.options.filter(isShared)),
     ...commands.flatMap(leavesOf).flatMap(sectionOf),
@@ -58,7 +58,7 @@ export async function commandsPage(): Promise<string> {
   return `${sections.join('\n\n')}\n`
 }
 
-/** The program runs as soon as it is imported, so it is caught as it begins to read its arguments. */
+/** The program runs as soon as it is imported, so this intercepts it just before it parses its arguments. */
 async function program(): Promise<Command> {
   const [{ parseAsync }, { argv }] = [Command.prototype, process]
   let caught: Command | undefined
@@ -122,7 +122,7 @@ function flagTable(options: readonly Option[]): string {
   return table(['flag', 'what it does', 'default'], rows)
 }
 
-/** A number's parser tells its range when it refuses a value. */
+/** A number's parser states its range when it rejects a value. */
 function rangeOf({ flags, parseArg }: Option): string {
   try {
     if (flags.endsWith('<n>')) parseArg?.('', undefined)
@@ -146,13 +146,13 @@ function envtestSection(name: string, up: Command): string[] {
   if (astray.length > 0) throw new Error(`${name} and envtestFlags in test/docs/commands.ts disagree about ${astray.join(', ')}`)
   return [
     `## ${name} for envtest`,
-    `[envtest](envtest.md) starts this program. It refuses any flag that is not listed here, except \`--help\`.`,
+    `[envtest](envtest.md) starts this program. It rejects any flag that is not listed here, except \`--help\`.`,
     table(
       ['flag', 'what it does', 'default'],
       Object.entries(own).map(([flag, text]) => [code(flag), ...`${text}; default: `.split('; default: ', 2)])
     ),
-    ...(likeUp.length === 0 ? [] : [`**As for [\`kabuki up\`](#kabuki-up):** ${likeUp.map(code).join(', ')}.`]),
-    `**Accepted, without effect:** ${idle.map(code).join(', ')}.`
+    ...(likeUp.length === 0 ? [] : [`**The same as in [\`kabuki up\`](#kabuki-up):** ${likeUp.map(code).join(', ')}.`]),
+    `**Accepted but ignored:** ${idle.map(code).join(', ')}.`
   ]
 }
 

@@ -1,4 +1,4 @@
-// kabuki chaos: breaks a part of the running cluster, or mends it.
+// `kabuki chaos` injects a fault into the running cluster, or ends one.
 
 import type { Fault, Injected } from '../../../lib/faults/index.js'
 import { call, print } from '../call.js'
@@ -7,7 +7,7 @@ import type { WaitOptions } from './wait.js'
 export async function chaos(fault: Fault, options: WaitOptions & { readonly wait?: boolean }): Promise<void> {
   const inject = (): Promise<Injected> => call(options, 'chaos', fault)
   if (options.wait === true) return (await import('./wait.js')).injectAndWait(fault, options, inject)
-  if (options.timeout !== undefined) throw new Error('--timeout bounds --wait: add --wait, or end the fault with --for')
+  if (options.timeout !== undefined) throw new Error('--timeout only applies to --wait: add --wait, or use --for to limit the fault')
   const answer = await inject()
   print(options, answer, answer.done)
 }

@@ -1,4 +1,4 @@
-// The commands of `kabuki chaos`: one for each entry of the catalogue, with its arguments and flags; `list`; and `run`.
+// Defines the subcommands of `kabuki chaos`: one for each fault in the catalogue, plus `list` and `run`.
 
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander'
 import {
@@ -19,12 +19,12 @@ import { dataDir, duration, output } from '../../arguments.js'
 export async function define(chaos: Command): Promise<void> {
   chaos
     .command('list')
-    .description('show what can be hit, and which faults are in force')
+    .description('list the possible targets and the active faults')
     .addOption(dataDir())
     .addOption(output())
     .action(async options => (await import('./list.js')).list(options))
   for (const kind of catalogue) defineFault(chaos.command(kind.name).description(kind.summary), kind)
-  const run = chaos.command('run').description('break random parts of a cluster for a while, then heal them; starts a cluster if none runs')
+  const run = chaos.command('run').description('inject random faults for a while, then heal them; starts a cluster if none is running')
   if (process.argv.includes('run')) (await import('./run-definition.js')).define(run)
 }
 
@@ -43,8 +43,8 @@ function defineFault(command: Command, kind: FaultKind): void {
 }
 
 const waiting = (): Option[] => [
-  new Option('--wait', 'tell what comes of it until all is well; exit with 1 if that is not so in time'),
-  new Option('--timeout <duration>', 'how long --wait waits, up to 1h; default: 1m more than --for').argParser(duration(3_600_000))
+  new Option('--wait', 'report the effects until the cluster recovers; exit with 1 if it does not recover in time'),
+  new Option('--timeout <duration>', 'time limit for --wait, up to 1h; default: 1m more than --for').argParser(duration(3_600_000))
 ]
 
 function flagOf(option: FaultOption): Option {

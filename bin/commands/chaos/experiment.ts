@@ -1,4 +1,4 @@
-// kabuki chaos run FILE: runs an experiment on threads or in the simulator. It exits with 0: passed, 1: failed, 2: no verdict.
+// `kabuki chaos run FILE` runs an experiment on threads or in the simulator. Exit codes: 0 passed, 1 failed, 2 no verdict.
 
 import { statSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
@@ -49,7 +49,7 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
   let seed = options.seed ?? seedDefault
   let report: Report
   try {
-    // A report that cannot be written is found now, and that of an earlier run is not left to be taken for this one's.
+    // Fail early if an output file cannot be written, and leave no stale report behind.
     for (const output of [options.junit, options.trace]) if (output !== undefined) emptyOutput(output, file)
     const experiment = readExperiment(file, limitedText(file), name => limitedText(path.resolve(path.dirname(file), name)))
     seed = options.seed ?? experiment.seed ?? seedDefault
@@ -60,7 +60,7 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
   }
   progress.end()
   tell(report, options)
-  exitWhenWritten() // Connections that were cut short may hold the process.
+  exitWhenWritten() // Interrupted connections may keep the process alive.
 }
 
 function tell(report: Report, { output, junit }: ExperimentOptions): void {
@@ -79,15 +79,15 @@ function tell(report: Report, { output, junit }: ExperimentOptions): void {
 
 function emptyOutput(output: string, file: string): void {
   if (path.resolve(output) === path.resolve(file))
-    throw new ExperimentError(`${output} is the experiment itself: name another file to write`)
+    throw new ExperimentError(`${output} is the experiment file itself: choose another output file`)
   writeFileSync(output, '')
 }
 
 function limitedText(file: string): string {
   const stats = statSync(file, { throwIfNoEntry: false })
-  const tooLarge = new ExperimentError(`${file} is larger than ${fileBytesMax >> 20} MiB, the limit for the files of an experiment`)
-  if (stats?.isDirectory() === true) throw new ExperimentError(`${file} is a directory: name a file`)
-  if (stats?.isFile() === false) throw new ExperimentError(`${file} is no regular file`)
+  const tooLarge = new ExperimentError(`${file} is larger than ${fileBytesMax >> 20} MiB, the limit for experiment files`)
+  if (stats?.isDirectory() === true) throw new ExperimentError(`${file} is a directory, not a file`)
+  if (stats?.isFile() === false) throw new ExperimentError(`${file} is not a regular file`)
   if ((stats?.size ?? 0) > fileBytesMax) throw tooLarge
   return textOf(file)
 }
@@ -110,7 +110,7 @@ async function onThreads(experiment: Experiment, { dataDir, trace }: ExperimentO
   const target = experiment.cluster === undefined ? await findTarget(dataDir, own) : await startTarget(own)
   const control = (method: string, params: object): Promise<unknown> => target.call({ method, params })
   try {
-    // The page's server records from the moment at which it is first asked for.
+    // The dashboard's server starts recording when it is first requested.
     const { page } = trace === undefined ? { page: '' } : ((await control('page', {})) as { page: string })
     const advanceClock = (byMs: number) =>
       advance(

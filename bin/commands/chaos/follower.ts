@@ -1,5 +1,5 @@
-// Follower: reads what a running cluster tells its page, for as long as a story is told. It comes back after an interruption.
-// It starts with a snapshot, so the age of the cluster costs it nothing.
+// Follows a running cluster's dashboard stream while a fault is being reported, and reconnects after an interruption.
+// It starts from a snapshot, so its cost does not depend on the cluster's age.
 
 import { get, type IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,7 +11,7 @@ const retryMs = 200
 
 export class Follower {
   aftermath = new Aftermath()
-  /** Why the stream does not come; empty while it does. */
+  /** Why the stream is failing; empty while it works. */
   failure = ''
   readonly #stopping = new AbortController()
   readonly #lag = new Lag()
@@ -19,13 +19,13 @@ export class Follower {
   #sinceUs: number | undefined
   #wasLagging = false
 
-  /** `sinceUs`: the moment of the trace at which it starts; by default, the present. */
+  /** `sinceUs` is the trace time to start from; the default is now. */
   constructor(page: string, sinceUs?: number) {
     this.#sinceUs = sinceUs
     void this.#follow(page)
   }
 
-  /** It has every state up to this moment of the trace. Undefined: the snapshot is still loading. */
+  /** The trace time up to which all state has arrived. Undefined while the snapshot is loading. */
   get knownUs(): number | undefined {
     return this.#lag.untilUs
   }

@@ -1,4 +1,4 @@
-// kabuki chaos list: what can be hit, by the names that faults take, and which faults are in force.
+// `kabuki chaos list` prints the names of all possible targets, and the active faults.
 
 import type { FaultList, Topology } from '../../../lib/faults/index.js'
 import { renderFaults } from '../../format/faults.js'

@@ -1,4 +1,4 @@
-// The options of `kabuki chaos run`.
+// Defines the options of `kabuki chaos run`.
 
 import { type Command, InvalidArgumentError } from 'commander'
 import { catalogueNamesOf, readFaultNames } from '../../../lib/faults/index.js'
@@ -9,7 +9,7 @@ import type { ExperimentOptions } from './experiment.js'
 import { type ChaosRunOptions, chaosRun } from './run.js'
 
 const faultKinds = (text: string): readonly string[] =>
-  readFaultNames(text, { own: liveFaultKinds, whyNot: name => `only \`kabuki sim\` takes ${name}` })
+  readFaultNames(text, { own: liveFaultKinds, whyNot: name => `only \`kabuki sim\` supports ${name}` })
 
 const probesMax = 8
 
@@ -24,26 +24,22 @@ export const define = (command: Command): void =>
   void command
     .argument(
       '[file]',
-      'an experiment to run instead (docs/reference/experiments.md); exits with 0: passed, 1: failed, 2: no verdict',
+      'run this experiment instead (docs/reference/experiments.md); exit codes: 0 passed, 1 failed, 2 no verdict',
       filePath
     )
-    .addOption(length('--for <duration>', 'how long things break', 60_000))
-    .option('--check', 'use the API meanwhile, and check what it promises, and that your workloads recover')
-    .option(
-      '--probe <service>',
-      'call service/NAME[.NAMESPACE][:PORT][/PATH] all the time, and report its outages; may be repeated',
-      probes
-    )
-    .option('--seed <n>', 'seed of what is drawn by chance; threads interleave as they will', count(0, 2 ** 32 - 1))
+    .addOption(length('--for <duration>', 'how long to inject faults', 60_000))
+    .option('--check', 'send API requests during the run, check the API’s guarantees, and check that your workloads recover')
+    .option('--probe <service>', 'call service/NAME[.NAMESPACE][:PORT][/PATH] continuously and report its outages; repeatable', probes)
+    .option('--seed <n>', 'seed for the random choices; it does not control thread timing', count(0, 2 ** 32 - 1))
     .option(
       '--faults <list>',
-      `which faults, with commas between: ${catalogueNamesOf(liveFaultKinds).join(', ')}; default: all but terminate`,
+      `comma-separated faults to inject: ${catalogueNamesOf(liveFaultKinds).join(', ')}; default: all but terminate`,
       faultKinds
     )
-    .option('--history <directory>', 'where to keep what clients saw; default: kept only if a promise is broken', filePath)
-    .option('--sim', 'play the experiment in the simulator: the same seed gives the same run')
+    .option('--history <directory>', 'where to save the request history; default: saved only if a guarantee is violated', filePath)
+    .option('--sim', 'run the experiment in the simulator, where the same seed gives the same run')
     .option('--junit <file>', 'write the experiment’s report as JUnit XML', filePath)
-    .option('--trace <file>', 'write the experiment’s trace for `kabuki playground`; .gz: compressed', filePath)
+    .option('--trace <file>', 'write the experiment’s trace for `kabuki playground`; a .gz file is compressed', filePath)
     .addOption(dataDir())
     .addOption(output())
     .action((file: string | undefined, options: ChaosRunOptions & ExperimentOptions) => run(command, file, options))
@@ -55,6 +51,6 @@ async function run(command: Command, file: string | undefined, options: ChaosRun
   const astray = (file === undefined ? ofExperiments : ofDrawn).find(name => command.getOptionValueSource(name) === 'cli')
   if (astray === undefined) return file === undefined ? chaosRun(options) : (await import('./experiment.js')).runExperiment(file, options)
   process.exitCode = 2
-  if (file === undefined) throw new Error(`--${astray} is for an experiment: name its file`)
-  throw new Error(`--${astray} is for a run without a file: an experiment says itself what to break and to check`)
+  if (file === undefined) throw new Error(`--${astray} only applies to an experiment: pass an experiment file`)
+  throw new Error(`--${astray} cannot be used with an experiment file, which defines its own faults and checks`)
 }

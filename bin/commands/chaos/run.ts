@@ -1,4 +1,4 @@
-// kabuki chaos run: breaks parts of a cluster by chance for a while, and checks meanwhile what its API promises.
+// `kabuki chaos run` injects random faults for a while, and can check the API's guarantees at the same time.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
@@ -23,12 +23,12 @@ export interface ChaosRunOptions extends CommandOptions {
   readonly history?: string
 }
 
-/** It has twice what can be led by another, so that there is somebody to take over. */
+/** Two of each control plane component, so that one can take over. */
 const ownShape = { nodeGraceMs: 5_000, apiservers: 2, controllerManagers: 2, schedulers: 2 }
 
 export async function chaosRun(options: ChaosRunOptions): Promise<void> {
   const { for: forMs, faults, check: isChecked = false, seed = Math.floor(Math.random() * 2 ** 32) } = options
-  const { signal } = new Interruption() // The first heals and leaves.
+  const { signal } = new Interruption() // The first signal heals the faults and exits.
   const target = await findTarget(options.dataDir, { ...ownShape, seed, signal })
   const startedMs = performance.now()
   const took = (): string => formatDuration(performance.now() - startedMs)
@@ -63,11 +63,11 @@ export async function chaosRun(options: ChaosRunOptions): Promise<void> {
   } finally {
     await target.stop()
   }
-  // Connections that were cut short, and the threads of an own cluster, may hold the process.
+  // Interrupted connections and the threads of a temporary cluster may keep the process alive.
   process.exit()
 }
 
-/** Keeps what a round's clients saw, if that was asked for or a promise is broken. Returns the names of the files. */
+/** Saves a round's history if the user asked for it or a guarantee was violated. Returns the file names. */
 function writeHistory(
   { history: asked, dataDir }: ChaosRunOptions,
   { recorder, isQuiet }: Round,
@@ -86,7 +86,6 @@ function writeHistory(
   return [`${file}.jsonl`, `${file}.html`, `${file}.trace`]
 }
 
-/** How often each kind was drawn. */
 function faultCounts({ breaker }: LiveRun): Record<string, number> {
   const counts: Record<string, number> = {}
   for (const { kind } of breaker.drawn) counts[kind] = (counts[kind] ?? 0) + 1
@@ -119,7 +118,7 @@ function countTable(what: string, counts: Readonly<Record<string, number>>): str
 
 function faultLines(run: LiveRun): string[] {
   const { length: refused } = run.breaker.refused
-  return [countTable('FAULT', faultCounts(run)), ...(refused > 0 ? [`${refused} of these found nothing to break: -o json names them`] : [])]
+  return [countTable('FAULT', faultCounts(run)), ...(refused > 0 ? [`${refused} of these faults had no effect: -o json lists them`] : [])]
 }
 
 function apiLines({ tally }: LiveRun): string[] {
@@ -129,13 +128,16 @@ function apiLines({ tally }: LiveRun): string[] {
 
 function verdictLines(run: LiveRun, files: readonly string[], isChecked: boolean, isStopped: boolean): string[] {
   const { violations, probers, workloads, isJudged } = run
-  const whole = `your Deployments and StatefulSets are whole again (${workloads.count})`
-  const sound = isChecked ? 'no promise was broken, and all is healed' : 'all is healed; --check tells whether the API kept its promises'
-  const ending = isStopped && isJudged ? ['stopped before the verdict; all is healed'] : [...(workloads.count > 0 ? [whole] : []), sound]
+  const whole = `your Deployments and StatefulSets have recovered (${workloads.count})`
+  const sound = isChecked
+    ? 'no guarantee was violated; all faults are healed'
+    : 'all faults are healed; add --check to check the API’s guarantees'
+  const ending =
+    isStopped && isJudged ? ['stopped before the verdict; all faults are healed'] : [...(workloads.count > 0 ? [whole] : []), sound]
   return [
     ...probers.flatMap(({ probe, tally }) => probeLines(probe.text, tally.report())),
-    ...violations.flatMap(({ guarantee, excerpt }) => [`broken: ${guarantee}`, excerpt.replaceAll(/^/gm, '    ')]),
-    ...files.map(file => `kept: ${file}`),
+    ...violations.flatMap(({ guarantee, excerpt }) => [`violated: ${guarantee}`, excerpt.replaceAll(/^/gm, '    ')]),
+    ...files.map(file => `saved: ${file}`),
     ...(violations.length === 0 ? ending : [])
   ]
 }

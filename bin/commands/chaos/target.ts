@@ -1,13 +1,13 @@
-// Target: the cluster that `kabuki chaos run` breaks.
+// Finds or starts the cluster that `kabuki chaos run` injects faults into.
 
 import { answerControl, Cluster, type ClusterOptions } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
 import type { Target } from '../../../lib/proof/chaos-run/index.js'
 import { writeError } from '../../output.js'
 
-const controlTimeoutMs = 60_000 // A jump of the clock takes its time.
+const controlTimeoutMs = 60_000 // Advancing the clock can be slow.
 
-/** The cluster that runs, or else a new one with those options. */
+/** Returns the running cluster, or starts one with these options. */
 export async function findTarget(dataDir: string, options: ClusterOptions): Promise<Target> {
   const socket = controlSocketPath(dataDir)
   try {
@@ -16,7 +16,7 @@ export async function findTarget(dataDir: string, options: ClusterOptions): Prom
   } catch (error) {
     if (!(error instanceof NotRunning)) throw error
   }
-  writeError(`no cluster runs on ${dataDir}: starting one that ends with this command\n`)
+  writeError(`no cluster is running in ${dataDir}: starting a temporary one\n`)
   return startTarget(options)
 }
 

@@ -1,4 +1,4 @@
-// kabuki chaos … --wait: injects a fault, and tells what comes of it until all is well again or the time is up.
+// `kabuki chaos … --wait` injects a fault and reports its effects until the cluster recovers or the time is up.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FirstWrite } from '../../../lib/cluster/index.js'
@@ -22,7 +22,9 @@ const catchUpMs = 60_000
 
 export async function injectAndWait(fault: Fault, options: WaitOptions, inject: () => Promise<Injected>): Promise<void> {
   const { page } = await pageOf(options).catch((error: Error) => {
-    throw error.message.includes('has no page') ? new Error(`--wait needs the page, and nothing was broken: ${error.message}`) : error
+    throw /has no (page|dashboard)/.test(error.message)
+      ? new Error(`no fault was injected, because --wait needs the dashboard: ${error.message}`)
+      : error
   })
   const follower = new Follower(page)
   try {
@@ -54,13 +56,15 @@ export async function injectAndWait(fault: Fault, options: WaitOptions, inject: 
   }
 }
 
-/** Waits until the follower has the present. If it keeps lagging, the fault is injected anyway, and the report says that it lags. */
+/** Waits until the follower has caught up. If it keeps lagging, the fault is injected anyway and the report mentions the lag. */
 async function caughtUp(follower: Follower): Promise<void> {
   for (const untilMs = performance.now() + catchUpMs; performance.now() < untilMs; await sleep(lookMs / 2))
     if (follower.lagMs !== undefined && follower.lagMs <= lagMsMax) return
   if (follower.knownUs !== undefined) return
   const reason = follower.failure === '' ? '' : ` (${follower.failure})`
-  throw new Error(`nothing was broken, since the cluster's state did not load in ${catchUpMs / 1000} s${reason}: try \`kabuki status\``)
+  throw new Error(
+    `no fault was injected, because the cluster's state did not load in ${catchUpMs / 1000} s${reason}: try \`kabuki status\``
+  )
 }
 
 async function accountOf(

@@ -1,4 +1,4 @@
-// `kabuki controller add` and `remove`. The file is compiled and checked here; the cluster gets its code, and never reads the file.
+// `kabuki controller add` and `remove`. The file is compiled and checked here; the cluster receives the code and never reads the file.
 
 import type { ControllerChanged, NewController } from '../../../lib/cluster/index.js'
 import { checkedController } from '../../../lib/system/controller/index.js'
@@ -7,7 +7,7 @@ import { compile, importCompiled } from '../../../lib/system/node/index.js'
 import { type CommandOptions, call, print } from '../call.js'
 
 const timeoutMs = 120_000
-/** A request on the control socket takes 1 MiB. */
+/** The control socket accepts requests of up to 1 MiB. */
 const requestBytesMax = 1_000_000
 
 export async function add(file: string, options: CommandOptions): Promise<void> {
@@ -15,7 +15,7 @@ export async function add(file: string, options: CommandOptions): Promise<void> 
   const { exported } = new Instance(await importCompiled(module), () => undefined)
   const asked: NewController = { ...declaredIn(file, exported), module }
   if (Buffer.byteLength(JSON.stringify(asked)) > requestBytesMax)
-    throw new Error(`${file} comes to more than ${requestBytesMax / 1e6} MB with its imports: keep large data in objects of the cluster`)
+    throw new Error(`${file} is larger than ${requestBytesMax / 1e6} MB with its imports: move large data into cluster objects`)
   await change('addController', asked, options)
 }
 

@@ -1,4 +1,4 @@
-// The commands of `kabuki controller`, with their arguments and options.
+// Defines the subcommands of `kabuki controller`.
 
 import type { Command } from 'commander'
 import { dataDir, filePath, output } from '../../arguments.js'
@@ -6,15 +6,19 @@ import { dataDir, filePath, output } from '../../arguments.js'
 export function define(controller: Command): void {
   controller
     .command('add')
-    .description('start it, in place of one of the same name; it stays when the cluster restarts')
-    .argument('<file>', 'TypeScript or JavaScript that exports a `defineController` of kabuki/actors; it runs as you', filePath)
+    .description('start a controller, replacing any with the same name; it survives cluster restarts')
+    .argument(
+      '<file>',
+      'a TypeScript or JavaScript file that exports a `defineController` from kabuki/actors; it runs as your user',
+      filePath
+    )
     .addOption(dataDir())
     .addOption(output())
     .action(async (file, options) => (await import('./controller.js')).add(file, options))
   controller
     .command('remove')
-    .description('end it for good, and take its rights away; the objects that it made stay')
-    .argument('<name>', 'as its file names it')
+    .description('stop a controller permanently and revoke its permissions; the objects it created remain')
+    .argument('<name>', 'the name that its file declares')
     .addOption(dataDir())
     .addOption(output())
     .action(async (name, options) => (await import('./controller.js')).remove(name, options))

@@ -1,4 +1,4 @@
-// kabuki explore: finds the bugs of an operator by faults. It exits with 0: passed, 1: findings, 2: no verdict.
+// `kabuki explore` finds bugs in an operator by injecting faults. Exit codes: 0 passed, 1 findings, 2 no verdict.
 
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { junitOf, type Report, refusedReport, reportText } from '../../../lib/proof/explore/index.js'
@@ -41,7 +41,7 @@ export async function runExploration(operands: readonly string[], flags: Explore
   }
   progress.end()
   tell(report, flags.output, junit)
-  exitWhenWritten() // A module of steps may hold the process.
+  exitWhenWritten() // A steps module may keep the process alive.
 }
 
 function tell(report: Report, output: ExploreFlags['output'], junit: string | undefined): void {
@@ -66,7 +66,7 @@ function emptied(file: string): string {
   return file
 }
 
-/** The words that were typed after `explore`: kabuki's, and from `--` on the operator's. */
+/** Splits the arguments after `explore` into kabuki's and, after `--`, the operator's. */
 function typed(): { readonly own: readonly string[]; readonly operator: readonly string[] } {
   const words = process.argv.slice(process.argv.indexOf('explore', 2) + 1)
   const at = words.includes('--') ? words.indexOf('--') : words.length
@@ -92,8 +92,8 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
   const { operator: command } = typed()
   const paths = operands.slice(0, operands.length - command.length)
   const example = '`kabuki explore steps/ --crds config/crd -- ./bin/manager`'
-  if (command.length === 0) throw new Error(asStarted(`name the operator after --, as in ${example}`))
-  if (paths[0] === undefined) throw new Error(asStarted(`name the steps before --, as in ${example}`))
+  if (command.length === 0) throw new Error(asStarted(`put the operator's command after --, as in ${example}`))
+  if (paths[0] === undefined) throw new Error(asStarted(`put the steps before --, as in ${example}`))
   const module = paths.length === 1 && isModule(paths[0]) ? await readStepsModule(paths[0]) : { steps: paths }
   return {
     ...module,
@@ -114,10 +114,10 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
   }
 }
 
-/** These choose what is played, or where its report goes. */
+/** These options select the plans or say where the report goes. */
 const notReplayed = /^(--(plan|for|accept|junit|output)|-o)$/
 
-/** The command as it was typed, for one plan. */
+/** The user's command line, narrowed to one plan. */
 function replay(plan: string): string[] {
   const { own, operator } = typed()
   const isDropped = (word: string, at: number): boolean =>

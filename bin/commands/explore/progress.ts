@@ -1,4 +1,4 @@
-// Progress of an exploration, on stderr: a line that says how far it is, and above it what is worth keeping, as it becomes known.
+// Prints the progress of `kabuki explore` on stderr: one status line, with findings and notices above it as they arrive.
 
 import { counted } from '../../../lib/proof/explore/index.js'
 import { folded, formatDuration, printableLine } from '../../../lib/runtime/std/index.js'
@@ -30,7 +30,7 @@ export class ExploreProgress {
         this.#doing = `learning from runs without faults${event.runs === 0 ? '' : `, ${event.runs} done`}`
         break
       case 'planned':
-        this.#say(`learnt in ${this.#took()}; ${counted(event.plans, 'plan')}`)
+        this.#say(`learned in ${this.#took()}; ${counted(event.plans, 'plan')}`)
         this.#doing = `0 of ${counted(event.plans, 'plan')}`
         break
       case 'played':
@@ -61,7 +61,7 @@ export class ExploreProgress {
   #show(): void {
     const leftMs = (this.#endsMs ?? 0) - performance.now()
     const left = leftMs >= tickMs ? `; about ${formatDuration(leftMs)} left` : ''
-    this.#line.tell(`${this.#took()}: ${this.#signal.aborted ? 'ending the operators and clusters' : `${this.#doing}${left}`}`)
+    this.#line.tell(`${this.#took()}: ${this.#signal.aborted ? 'stopping the operators and clusters' : `${this.#doing}${left}`}`)
   }
 
   #say(text: string): void {

@@ -1,4 +1,4 @@
-// Steps module: a JS module in place of a folder of manifests. It exports `steps`, and may export what no flag can say.
+// Loads a JS module that replaces a directory of manifests. It exports `steps`, and may export options that have no flag.
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
@@ -9,9 +9,9 @@ const exportNames = ['steps', 'setup', 'always', 'eventually', 'ignore', 'env', 
 
 export type StepsModule = Pick<ExploreOptions, (typeof exportNames)[number]>
 
-/** Paths among its steps are relative to it. */
+/** Paths in the steps are relative to the module. */
 export async function readStepsModule(file: string): Promise<StepsModule> {
-  if (!existsSync(file)) throw new Error(`there is no ${file}`)
+  if (!existsSync(file)) throw new Error(`${file} does not exist`)
   const {
     default: whole,
     'module.exports': _,
@@ -21,7 +21,7 @@ export async function readStepsModule(file: string): Promise<StepsModule> {
   })
   const exported: Partial<StepsModule> = { ...(Array.isArray(whole) ? { steps: whole } : whole), ...named }
   const unknown = Object.keys(exported).find(name => !exportNames.some(known => known === name))
-  if (unknown !== undefined) throw new Error(`${file} exports ${unknown}; a module of steps may export ${exportNames.join(', ')}`)
+  if (unknown !== undefined) throw new Error(`${file} exports ${unknown}; a steps module may only export ${exportNames.join(', ')}`)
   if (exported.steps === undefined) throw new Error(`${file} exports no steps: write \`export const steps = [{ name, apply }]\``)
   const beside = (name: string): string => (path.isAbsolute(name) ? name : path.join(path.dirname(file), name))
   return { ...exported, steps: [exported.steps].flat().map(step => (typeof step === 'string' ? beside(step) : step)) }

@@ -1,4 +1,4 @@
-// The command `kabuki image add`, with its arguments and options.
+// Defines `kabuki image add`.
 
 import { type Command, InvalidArgumentError } from 'commander'
 import { getOwn } from '../../../lib/runtime/std/index.js'
@@ -9,13 +9,20 @@ type Env = Readonly<Record<string, string>>
 export function defineAdd(image: Command): void {
   image
     .command('add')
-    .description('make a program of this machine an image of the running cluster: kabuki image add myapp:1 -- node server.js')
-    .argument('<name>', 'as pods name it; without a tag it is :latest')
-    .argument('<command...>', 'after --; it runs as you, once for each container')
-    .option('--cwd <directory>', 'where it runs; default: here', filePath)
-    .option('--env <name=value>', 'a variable that it has in every pod; a name alone takes the value from here; repeat it', variables)
-    .option('--allow-args', 'append the args of a pod, even if the command is no script')
-    .option('--trust-pods', 'pods may choose any command and variable, and exec runs here: who may create a pod can do all that you can')
+    .description('register a local program as an image in the running cluster: kabuki image add myapp:1 -- node server.js')
+    .argument('<name>', 'the image name that pods use; the default tag is :latest')
+    .argument('<command...>', 'the command line, after --; it runs as your user, once for each container')
+    .option('--cwd <directory>', 'the program’s working directory; default: the current directory', filePath)
+    .option(
+      '--env <name=value>',
+      'set an environment variable in every pod; a name alone takes its value from your environment; repeatable',
+      variables
+    )
+    .option('--allow-args', 'append the pod’s args even if the command is not a script')
+    .option(
+      '--trust-pods',
+      'let pods set any command and variable, and run exec on this machine; anyone who can create a pod gets all your permissions'
+    )
     .addOption(dataDir())
     .addOption(output())
     .action(async (name, command, options) => (await import('./programs.js')).addProgram(name, command, options))
@@ -24,6 +31,6 @@ export function defineAdd(image: Command): void {
 function variables(text: string, before: Env = {}): Env {
   const [, name, value = getOwn(process.env, text)] = /^([^=\s]+)(?:=(.*))?$/s.exec(text) ?? []
   if (name === undefined || value === undefined)
-    throw new InvalidArgumentError('a name and a value, or the name of a variable that is set: MODE=test')
+    throw new InvalidArgumentError('NAME=VALUE, such as MODE=test, or the NAME of a variable that is set')
   return { ...before, [name]: value }
 }

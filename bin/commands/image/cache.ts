@@ -1,4 +1,4 @@
-// `kabuki image load`, `list` and `remove`: the user's cache of images. They need no cluster, but show and remove the programs of one that runs.
+// `kabuki image load`, `list` and `remove` manage the user's image cache. If a cluster is running, they cover its programs too.
 
 import * as fs from 'node:fs'
 import type { RemovedImage, StoredImage } from '../../../lib/containers/image-store/index.js'
@@ -20,16 +20,17 @@ const print = ({ output }: Options, data: object, lines: readonly string[]): voi
 const shortId = (id: string): string => id.replace(/.*:/, '').slice(0, 12)
 
 export async function load(file: string, { tag, ...options }: Options & { readonly tag?: string }): Promise<void> {
-  if (tag !== undefined && parseImage(tag)?.digest !== '') throw new Error(`--tag ${tag}: expected a name in lower case, such as myapp:1`)
-  if (file === '-' && process.stdin.isTTY) throw new Error('name an archive, or pipe one: docker save myapp:1 | kabuki image load')
+  if (tag !== undefined && parseImage(tag)?.digest !== '') throw new Error(`--tag ${tag}: expected a lowercase name, such as myapp:1`)
+  if (file === '-' && process.stdin.isTTY) throw new Error('pass an archive, or pipe one in: docker save myapp:1 | kabuki image load')
   if (file !== '-' && /:[\w.-]+$/.test(file) && !fs.existsSync(file))
-    throw new Error(`${file} is no file; for an image of Docker: docker save ${file} | kabuki image load`)
+    throw new Error(`${file} is not a file; to load a Docker image: docker save ${file} | kabuki image load`)
   const input = file === '-' ? 0 : fs.openSync(file, 'r')
-  if (fs.fstatSync(input).isDirectory()) throw new Error(`${file} is a directory; for an OCI layout: tar -cC ${file} . | kabuki image load`)
+  if (fs.fstatSync(input).isDirectory())
+    throw new Error(`${file} is a directory; to load an OCI layout: tar -cC ${file} . | kabuki image load`)
   const images = await inNamespace<readonly StoredImage[]>({ load: file === '-' ? 'standard input' : file, tag }, input)
   const lines = images.map(({ name, id, sizeBytes }) => `loaded ${name} (${shortId(id)}, ${sizeText(sizeBytes)})`)
   if (images.some(({ name }) => name.endsWith(':latest')))
-    lines.push('a pod pulls the tag latest from its registry, unless it has imagePullPolicy: IfNotPresent')
+    lines.push('pods pull the latest tag from its registry unless they set imagePullPolicy: IfNotPresent')
   print(options, { images: images.map(({ name, id, sizeBytes }) => ({ name, id, sizeBytes })) }, lines)
 }
 
@@ -54,7 +55,7 @@ export async function list(options: Options): Promise<void> {
 }
 
 export async function remove(named: readonly string[], { all = false, ...options }: Options & { readonly all?: boolean }): Promise<void> {
-  if (all === named.length > 0) throw new Error('name the images to remove, or say --all')
+  if (all === named.length > 0) throw new Error('pass either the images to remove or --all')
   const asPrograms = await Promise.all(named.map(name => removeProgram(options, name)))
   const programs = asPrograms.filter(name => name !== undefined)
   const images = all ? new ImageStore().list().map(({ id }) => id) : named.filter((_, index) => asPrograms[index] === undefined)
@@ -64,11 +65,11 @@ export async function remove(named: readonly string[], { all = false, ...options
       : await inNamespace<{ removed: readonly RemovedImage[]; resisting: readonly string[] }>({ remove: images })
   const kept = {
     names: 'the image has another name',
-    containers: 'containers still run it, so its files go with a later pull, load or remove'
+    containers: 'containers still use it, so a later pull, load or remove deletes its files'
   }
   const lines = removed.map(({ id, names, keptFor }) => `removed ${names[0] ?? shortId(id)}${keptFor ? `; ${kept[keptFor]}` : ''}`)
-  lines.push(...programs.map(name => `removed ${name}; its containers go on, but none starts any more`))
+  lines.push(...programs.map(name => `removed ${name}; running containers continue, but no new ones start`))
   print(options, { removed, programs }, lines.length > 0 ? lines : ['there are no images'])
   if (resisting.length > 0)
-    throw new Error(`some files belong to ids that /etc/subuid no longer gives you: sudo rm -r ${resisting.join(' ')}`)
+    throw new Error(`some files are owned by ids that /etc/subuid no longer assigns to you: sudo rm -r ${resisting.join(' ')}`)
 }

@@ -1,4 +1,4 @@
-// The commands of `kabuki image`, with their arguments and options.
+// Defines the subcommands of `kabuki image`.
 
 import type { Command } from 'commander'
 import { dataDir, filePath, output } from '../../arguments.js'
@@ -10,24 +10,24 @@ export function define(image: Command): void {
   defineAdd(image)
   image
     .command('load')
-    .description('put the images of an archive into the cache that all your clusters with --runtime runc share')
-    .argument('[file]', 'what `docker save` writes, or an OCI archive; plain, gzip or zstd; -: from standard input', filePath, '-')
-    .option('--tag <name>', 'the name of its image, instead of the one in the archive: myapp:1')
+    .description('load images from an archive into the cache that all your --runtime runc clusters share')
+    .argument('[file]', 'a `docker save` or OCI archive, uncompressed, gzip or zstd; - reads standard input', filePath, '-')
+    .option('--tag <name>', 'name the image, such as myapp:1, instead of using the name in the archive')
     .addOption(output())
     .action(async (file, options) => (await cache()).load(file, options))
   image
     .command('list')
     .alias('ls')
-    .description('show the images that were pulled or loaded, and the programs of the running cluster')
+    .description('list pulled and loaded images, and the programs registered in the running cluster')
     .addOption(dataDir())
     .addOption(output())
     .action(async options => (await cache()).list(options))
   image
     .command('remove')
     .alias('rm')
-    .description('remove images; containers that run them keep their files')
-    .argument('[images...]', 'names, or ids as `image list` shows them')
-    .option('--all', 'every image of the cache')
+    .description('remove images; running containers keep their files')
+    .argument('[images...]', 'image names, or ids from `image list`')
+    .option('--all', 'remove every image in the cache')
     .addOption(dataDir())
     .addOption(output())
     .action(async (images, options) => (await cache()).remove(images, options))

@@ -1,5 +1,5 @@
-// In a namespace: a change of the cache, made by this command started again in a user namespace with a cluster's mapping of ids. Only
-// there can files be given to an image's users, or taken from them.
+// Changes the image cache by running this command again in a user namespace with a cluster's id mapping. Only there can it create
+// and delete files that an image's users own.
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'
@@ -10,7 +10,7 @@ import { Interruption } from '../../interruption.js'
 import { failureText } from '../../output.js'
 import { Progress } from '../../progress.js'
 
-/** `load`: what the archive is called. It comes on standard input. */
+/** `load` is the archive's name for messages. Its content arrives on standard input. */
 type Change = { readonly load: string; readonly tag: string | undefined } | { readonly remove: readonly string[] }
 
 const tellEveryMs = 100
@@ -19,12 +19,12 @@ export const sizeText = (bytes: number): string =>
   bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`
 
 export async function inNamespace<Result>(change: Change, input?: number): Promise<Result> {
-  if (process.platform !== 'linux') throw new Error('the cache of images is for --runtime runc, which needs Linux')
+  if (process.platform !== 'linux') throw new Error('the image cache is for --runtime runc, which needs Linux')
   const command = [process.execPath, process.argv[1] ?? '', 'image', 'in-namespace', JSON.stringify(change)]
   const { child } = await unshare(command, { stdio: [input ?? 'ignore', 'pipe', 'inherit'] })
   new Interruption().signal.addEventListener('abort', () => child.kill())
   const [chunks = [], [code, signal]] = await Promise.all([child.stdout?.toArray(), once(child, 'close')])
-  if (code !== 0) throw new Error(`the process that changes the cache has ended with ${signal ?? `code ${code}`}`)
+  if (code !== 0) throw new Error(`the process that updates the image cache exited with ${signal ?? `code ${code}`}`)
   const { result, error } = JSON.parse(Buffer.concat(chunks).toString())
   if (error !== undefined) throw new Error(error)
   return result

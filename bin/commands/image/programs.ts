@@ -1,4 +1,4 @@
-// Programs: the images that are programs of this machine. A running cluster has them, not the cache of images.
+// Manages images that are local programs. They are registered in a running cluster, not in the image cache.
 
 import * as path from 'node:path'
 import { type ListedProgram, type NamedProgram, shellWord } from '../../../lib/cluster/index.js'
@@ -14,8 +14,8 @@ export async function addProgram(name: string, command: readonly string[], optio
   const params = { name, command, cwd: path.resolve(cwd), env: { PATH: process.env.PATH ?? '', ...env }, allowArgs, trustPods }
   const added = await call<{ readonly name: string; readonly replaced: boolean }>(options, 'addProgram', params, timeoutMs)
   const next = added.replaced
-    ? 'Containers that run keep the old command until they restart: kubectl rollout restart deployment NAME'
-    : `It is to listen on $PORT of 127.0.0.1. Try: kubectl create deployment app --image=${name} --port=8080`
+    ? 'Running containers keep the old command until they restart: kubectl rollout restart deployment NAME'
+    : `It must listen on 127.0.0.1:$PORT. Try: kubectl create deployment app --image=${name} --port=8080`
   print(options, added, `${name} runs \`${commandText(command)}\` in ${params.cwd}\n${next}`)
 }
 
@@ -24,7 +24,7 @@ export const commandText = (command: readonly string[]): string => command.map(s
 export const listPrograms = async (options: CommandOptions): Promise<readonly ListedProgram[]> =>
   ((await ifRunning(options, 'programs', {})) ?? []) as readonly ListedProgram[]
 
-/** Answers its full name. Undefined: no cluster runs, or it has no such program. */
+/** Returns the program's full name, or undefined if no cluster is running or it has no such program. */
 export const removeProgram = async (options: CommandOptions, name: string): Promise<string | undefined> =>
   ((await ifRunning(options, 'removeProgram', { name })) ?? undefined) as string | undefined
 

@@ -1,4 +1,4 @@
-// kabuki member: the kabukis that are one cluster on a real etcd.
+// `kabuki member` manages the kabuki processes that form one cluster on a real etcd.
 
 import * as fs from 'node:fs'
 import type { MemberRemoved } from '../../../lib/cluster/index.js'
@@ -7,17 +7,17 @@ import { table } from '../../format/table.js'
 import { type CommandOptions, call, print } from '../call.js'
 
 const timeoutMs = 60_000
-const removeTimeoutMs = 600_000 // Of thousands of nodes.
+const removeTimeoutMs = 600_000 // A member may have thousands of nodes.
 
-/** The file is made first: the cluster is not changed for keys that cannot be written. */
+/** Creates the file first, so that the cluster does not change if the keys cannot be written. */
 export async function handOver(file: string, options: CommandOptions): Promise<void> {
   const descriptor = create(file)
   try {
     const keys = await call<{ readonly cluster: string }>(options, 'memberKeys', {}, timeoutMs)
     fs.writeFileSync(descriptor, `${JSON.stringify(keys)}\n`)
     const next =
-      'Copy it to the next machine, and start kabuki there with the same options as here, its own --advertise-address, and --member-keys FILE'
-    print(options, { file, cluster: keys.cluster }, `wrote ${file}: whoever has it may do anything to cluster ${keys.cluster}.\n${next}`)
+      'Copy it to the next machine and start kabuki there with the same options, its own --advertise-address, and --member-keys FILE'
+    print(options, { file, cluster: keys.cluster }, `wrote ${file}: anyone who has it controls cluster ${keys.cluster}.\n${next}`)
   } catch (error) {
     fs.rmSync(file, { force: true })
     throw error
@@ -31,7 +31,7 @@ function create(file: string): number {
     return fs.openSync(file, 'wx', 0o600)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    throw new Error(`${file} ${code === 'EEXIST' ? 'exists' : `cannot be written (${code})`}: name another file`)
+    throw new Error(`${file} ${code === 'EEXIST' ? 'already exists' : `cannot be written (${code})`}: choose another file`)
   }
 }
 

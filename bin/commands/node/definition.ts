@@ -1,4 +1,4 @@
-// The commands of `kabuki node`, with their arguments and options.
+// Defines the subcommands of `kabuki node`.
 
 import { type Command, InvalidArgumentError } from 'commander'
 import type { NodeChanged, NodeOptions, Routes } from '../../../lib/cluster/index.js'
@@ -18,14 +18,14 @@ const drainMsDefault = 5 * 60_000
 export function define(node: Command): void {
   node
     .command('add')
-    .description('start another node, and wait until it is ready; it stays when the cluster restarts')
-    .argument('[name]', 'worker-N, on member 2 m2-worker-N; default: the one after the highest')
-    .option('--label <key=value>', 'a label; repeat it, or put commas between', labels)
-    .option('--taint <key=value:effect>', 'a taint, as `kubectl taint` takes it; repeat it, or put commas between', taints)
-    .option('--zone <name>', 'its zone; default: the next of `up --zones`')
-    .option('--cpu <amount>', 'how many processors it claims to have; default: 8')
-    .option('--memory <amount>', 'how much memory it claims to have; default: 16Gi')
-    .option('--pods <n>', 'how many pods fit on it; default: 110')
+    .description('start another node and wait until it is ready; it survives cluster restarts')
+    .argument('[name]', 'worker-N, or m2-worker-N on member 2; default: the number after the highest in use')
+    .option('--label <key=value>', 'add a label; repeatable or comma-separated', labels)
+    .option('--taint <key=value:effect>', 'add a taint, in the syntax of `kubectl taint`; repeatable or comma-separated', taints)
+    .option('--zone <name>', 'the node’s zone; default: the next zone from `up --zones`')
+    .option('--cpu <amount>', 'the CPU capacity that the node reports; default: 8')
+    .option('--memory <amount>', 'the memory capacity that the node reports; default: 16Gi')
+    .option('--pods <n>', 'maximum number of pods on the node; default: 110')
     .addOption(dataDir())
     .addOption(output())
     .action((name, { label, taint, zone, cpu, memory, pods, ...options }) =>
@@ -33,9 +33,13 @@ export function define(node: Command): void {
     )
   node
     .command('join-command')
-    .description('print the `kubeadm join` line by which a real machine becomes a node; it needs `up --advertise-address`')
-    .addOption(length('--ttl <duration>', 'for how long its token is good', ttlMsDefault).argParser(duration(timerMsMax, ttlMsMin)))
-    .option('--image-repository <name>', 'where nodes pull kube-proxy; default: as the last time, or registry.k8s.io', repository)
+    .description('print the `kubeadm join` command that adds a real machine as a node; requires `up --advertise-address`')
+    .addOption(length('--ttl <duration>', 'how long the join token is valid', ttlMsDefault).argParser(duration(timerMsMax, ttlMsMin)))
+    .option(
+      '--image-repository <name>',
+      'the registry that nodes pull kube-proxy from; default: the last one used, or registry.k8s.io',
+      repository
+    )
     .addOption(dataDir())
     .addOption(output())
     .action(async ({ ttl, imageRepository, ...options }) =>
@@ -43,17 +47,17 @@ export function define(node: Command): void {
     )
   node
     .command('remove')
-    .description('end one of kabuki’s nodes for good, and delete its pods at once; or drain a real node, and delete its Node')
-    .argument('<name>', 'a node: worker-2')
-    .addOption(length('--timeout <duration>', 'of a real node: for how long it is drained', drainMsDefault))
-    .option('--force', 'of a real node: evict pods without a controller too, and delete what is left after --timeout')
+    .description('permanently remove a kabuki node and delete its pods at once, or drain a real node and delete its Node object')
+    .argument('<name>', 'the node’s name, such as worker-2')
+    .addOption(length('--timeout <duration>', 'how long to wait for a real node to drain', drainMsDefault))
+    .option('--force', 'on a real node, also evict pods without a controller, and delete pods that remain after --timeout')
     .addOption(dataDir())
     .addOption(output())
     .action(remove)
   node
     .command('routes')
-    .description('print the routes that each machine needs, so that the pods of all of them reach each other')
-    .argument('[machine]', 'a name or an address: only its commands, to be piped into a shell')
+    .description('print the routes that each machine needs so that pods on all machines can reach each other')
+    .argument('[machine]', 'a machine’s name or address; prints only its commands, ready to pipe into a shell')
     .addOption(dataDir())
     .addOption(output())
     .action(printRoutes)
@@ -69,7 +73,7 @@ async function remove(name: string, options: DrainOptions, command: Command): Pr
   if (!isOwnNodeName(name)) return (await import('./drain.js')).drain(name, options)
   const unused = ['timeout', 'force'].find(option => command.getOptionValueSource(option) === 'cli')
   if (unused !== undefined)
-    throw new Error(`--${unused} is for real nodes: one of kabuki’s is removed at once, unless \`kubectl drain\` comes first`)
+    throw new Error(`--${unused} only applies to real nodes: a kabuki node is removed at once, so run \`kubectl drain\` first to drain it`)
   return change('removeNode', { name }, options)
 }
 
@@ -81,21 +85,20 @@ async function change(method: string, params: object, options: CommandOptions): 
 
 function repository(text: string): string {
   if (!/^[a-z0-9][a-z0-9.-]*(:\d+)?(\/[a-z0-9][a-z0-9._-]*)*$/.test(text))
-    throw new InvalidArgumentError('a registry and perhaps a path: registry.example.com:5000/kubernetes')
+    throw new InvalidArgumentError('a registry with an optional path, such as registry.example.com:5000/kubernetes')
   return text
 }
 
 function labels(text: string, before: Labels = {}): Labels {
   const pairs = text.split(',').map(item => item.split('='))
-  if (pairs.some(pair => pair.length !== 2)) throw new InvalidArgumentError('a key and a value: disk=ssd')
+  if (pairs.some(pair => pair.length !== 2)) throw new InvalidArgumentError('key=value, such as disk=ssd')
   return { ...before, ...Object.fromEntries(pairs) }
 }
 
 function taints(text: string, before: Taints = []): Taints {
   const read = text.split(',').map(item => {
     const [, key, value, effect] = /^([^=:]+)(?:=([^=:]*))?:([^=:]+)$/.exec(item) ?? []
-    if (key === undefined || effect === undefined)
-      throw new InvalidArgumentError('a key, perhaps a value, and an effect: gpu=true:NoSchedule')
+    if (key === undefined || effect === undefined) throw new InvalidArgumentError('key[=value]:effect, such as gpu=true:NoSchedule')
     return { key, ...(value && { value }), effect }
   })
   return [...before, ...read]

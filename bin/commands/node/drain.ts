@@ -1,4 +1,4 @@
-// kabuki node remove, of a real node: drains it step by step, until it is removed or the time is over.
+// `kabuki node remove` for a real node: drains it step by step until it is removed or the time is up.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Drained } from '../../../lib/cluster/index.js'
@@ -27,7 +27,7 @@ export async function drain(name: string, options: DrainOptions): Promise<void> 
       const [first] = step.left
       if (first === undefined) {
         progress.end()
-        const done = `removed ${name}${evicted === 0 ? '' : `, and evicted ${podsText(evicted)}`}`
+        const done = `removed ${name}${evicted === 0 ? '' : ` and evicted ${podsText(evicted)}`}`
         return print(options, { name, done }, [done, ...remains(step)].join('\n'))
       }
       if (isLast) throw new Error(stuck(name, step, options))
@@ -44,11 +44,11 @@ const stuck = (name: string, { left }: Drained, { timeout }: DrainOptions): stri
   [
     `${name} was not removed: it still has ${podsText(left.length)} after ${formatDuration(timeout)}`,
     ...left.slice(0, namedMax).map(({ pod, why }) => `  ${pod}: ${why}`),
-    `It stays cordoned, which \`kubectl uncordon ${name}\` undoes. Try again, or add --force to delete what is left after --timeout.`
+    `It is still cordoned; \`kubectl uncordon ${name}\` undoes that. Try again, or add --force to delete pods that remain after --timeout.`
   ].join('\n')
 
 const remains = ({ podCidr }: Drained): readonly string[] => [
-  'On that machine, run `kubeadm reset`: its kubelet keeps its certificate, and would join again at its next start.',
-  'That leaves its CNI configuration in /etc/cni/net.d, the rules of kube-proxy and its routes.',
+  'Run `kubeadm reset` on that machine. Otherwise its kubelet keeps its certificate and rejoins when it restarts.',
+  'The reset does not remove the CNI configuration in /etc/cni/net.d, kube-proxy’s rules or the routes.',
   ...(podCidr === undefined ? [] : [`On the other machines: ip route delete ${podCidr}`])
 ]

@@ -1,4 +1,4 @@
-// kabuki node join-command: the line that joins a machine, alone on stdout, and on stderr what else its administrator has to know.
+// `kabuki node join-command` prints only the join command on stdout. Instructions for the administrator go to stderr.
 
 import type { JoinCommand, JoinParams } from '../../../lib/cluster/index.js'
 import { located } from '../../../lib/cluster/index.js'
@@ -17,17 +17,17 @@ export async function joinCommand(params: JoinParams, options: CommandOptions): 
 
 const adviceOf = ({ expires, tainted, kubeProxyImage, routes }: JoinCommand): readonly string[] => [
   '',
-  `Run that as root on a machine with kubeadm, a kubelet and a container runtime. The token runs out at ${expires}.`,
+  `Run that as root on a machine with kubeadm, a kubelet and a container runtime. The token expires at ${expires}.`,
   ...(kubeProxyImage === undefined ? [] : [`The node will pull ${kubeProxyImage}.`]),
-  'It is NotReady until it has a CNI configuration for its podCIDR: kubectl get node NAME -o jsonpath={.spec.podCIDR}',
+  'The node stays NotReady until it has a CNI configuration for its podCIDR: kubectl get node NAME -o jsonpath={.spec.podCIDR}',
   ...commands('Routes on the node, as root:', routes.there),
   ...commands('Routes on this machine, as root:', routes.here),
-  'Once it has joined, the other machines need a route to its pods: `kabuki node routes` prints them.',
+  'After the node joins, the other machines need a route to its pods: `kabuki node routes` prints them.',
   ...(tainted === 0
     ? []
     : [
-        `kabuki's own ${tainted === 1 ? 'node has' : `${tainted} nodes have`} the taint ${standInLabel}=true:NoSchedule: pods there stay, and new ones need a toleration.`,
-        `To open them to all pods again: kubectl taint nodes -l ${standInLabel} ${standInLabel}-`
+        `kabuki's own ${tainted === 1 ? 'node has' : `${tainted} nodes have`} the taint ${standInLabel}=true:NoSchedule: existing pods stay, but new ones need a toleration.`,
+        `To let all pods run there again: kubectl taint nodes -l ${standInLabel} ${standInLabel}-`
       ])
 ]
 

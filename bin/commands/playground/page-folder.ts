@@ -1,4 +1,4 @@
-// Page folder: the playground as a few files, for this machine or for any web server.
+// Assembles the playground's files, and serves them locally or writes them out for any web server.
 
 import * as fs from 'node:fs'
 import { createServer, type Server, type ServerResponse } from 'node:http'
@@ -9,19 +9,18 @@ import { fileURLToPath } from 'node:url'
 import { createGzip } from 'node:zlib'
 import { compiledName } from '../../../lib/system/index.js'
 
-/** Where a file's content is: in another file, or here. */
 export type Content = { readonly file: string } | { readonly text: string }
 
 const built = fileURLToPath(new URL(`${import.meta.url.includes('/bundle/') ? '..' : '../../..'}/resources/page/`, import.meta.url))
-/** Of scripts that share code; their names change with it. */
+/** Matches the shared script chunks, whose names change with their content. */
 const part = /^part-\w+\.js$/
 const partsUsed = /(?<="\.\/)part-\w+\.js(?=")/g
 const ofPage = ['page.css', 'page.js', 'start.js']
-/** By what the page plays. */
+/** The worker files for each kind of playground. */
 const ofWorkers = { playground: ['world.js', 'sim.js', 'experiment.js', 'schemas.json'], system: ['system.js'] }
 const isOurs = (name: string): boolean => part.test(name) || [...ofPage, ...Object.values(ofWorkers).flat(), compiledName].includes(name)
 const index = 'index.html'
-/** A trace that is shown has this name there, whatever it was called. */
+/** A trace is always served under this name. */
 export const traceName = 'saved.trace'
 
 const types: Readonly<Record<string, string>> = {
@@ -40,10 +39,10 @@ const guards: Readonly<Record<string, string>> = {
   'x-content-type-options': 'nosniff'
 }
 
-/** `title`: of what it plays, if the page cannot know it. */
+/** `title` names the system, which the playground cannot know by itself. */
 export function builtPage(source: keyof typeof ofWorkers, title?: string): Map<string, Content> {
   const document = path.join(built, index)
-  if (!fs.existsSync(document)) throw new Error(`${document} is missing: \`npm run build\` makes it`)
+  if (!fs.existsSync(document)) throw new Error(`${document} is missing: run \`npm run build\``)
   const titled = title === undefined ? '' : ` data-title="${title.replace(/[&"<>]/g, sign => `&#${sign.charCodeAt(0)};`)}"`
   const text = fs.readFileSync(document, 'utf8').replace(/data-source="\w+"/, () => `data-source="${source}"${titled}`)
   const folder = new Map<string, Content>([[index, { text }]])
@@ -60,16 +59,16 @@ export function pageFolder(trace?: string): ReadonlyMap<string, Content> {
   const folder = builtPage('playground')
   if (trace === undefined) return folder
   fs.accessSync(trace, fs.constants.R_OK)
-  if (!fs.statSync(trace).isFile()) throw new Error(`${trace} is no file`)
+  if (!fs.statSync(trace).isFile()) throw new Error(`${trace} is not a file`)
   return folder.set(traceName, { file: trace })
 }
 
-/** Writes them into a directory that is new, empty, or was written so before. */
+/** The directory must be new, empty, or an earlier output of this function. */
 export function writeFolder(folder: ReadonlyMap<string, Content>, directory: string): void {
   fs.mkdirSync(directory, { recursive: true })
   const there = fs.readdirSync(directory)
   const other = there.find(name => !isOurs(name) && name !== index && name !== traceName)
-  if (other !== undefined) throw new Error(`${directory} holds ${other}, which is not of the playground: name a new directory`)
+  if (other !== undefined) throw new Error(`${directory} contains ${other}, which is not a playground file: choose a new directory`)
   for (const name of there.filter(isOurs)) fs.rmSync(path.join(directory, name))
   for (const [name, content] of folder) {
     const target = path.join(directory, name)
@@ -78,25 +77,25 @@ export function writeFolder(folder: ReadonlyMap<string, Content>, directory: str
   }
 }
 
-/** On a loopback port, for this machine alone: a foreign name that leads here is refused. */
+/** Listens on loopback only, and rejects requests for any other host name. */
 export async function serveFolder(folder: ReadonlyMap<string, Content>, port: number): Promise<Server> {
   const server = createServer(({ method, url = '/', headers }, response) => {
     const { port: own } = server.address() as AddressInfo
     if (headers.host !== `127.0.0.1:${own}` && headers.host !== `localhost:${own}`)
-      return refuse(response, 403, 'this page is for this machine alone')
-    if (method !== 'GET' && method !== 'HEAD') return refuse(response, 405, 'this page can only be read')
+      return refuse(response, 403, 'the playground only accepts requests from this machine')
+    if (method !== 'GET' && method !== 'HEAD') return refuse(response, 405, 'the playground only accepts GET and HEAD requests')
     const [pathname = '/'] = url.split('?')
     const name = pathname === '/' ? index : pathname.slice(1)
     const content = folder.get(name)
-    if (content === undefined) return refuse(response, 404, 'there is no such file')
-    // As a web server would. A trace may be large, and compressed already.
+    if (content === undefined) return refuse(response, 404, 'no such file')
+    // Compress as a web server would, except for traces, which may be large and already compressed.
     const type = types[path.extname(name)]
     const isCompressed = type !== undefined && /\bgzip\b/.test(String(headers['accept-encoding']))
     const encoding = isCompressed ? { 'content-encoding': 'gzip' } : {}
     response.writeHead(200, { ...guards, ...encoding, 'content-type': type ?? 'application/octet-stream' })
     if (method === 'HEAD') return response.end()
     const body = 'text' in content ? Readable.from([content.text]) : fs.createReadStream(content.file)
-    pipeline([body, ...(isCompressed ? [createGzip()] : []), response], () => {}) // What fails ends the response.
+    pipeline([body, ...(isCompressed ? [createGzip()] : []), response], () => {}) // An error ends the response.
   })
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)

@@ -1,4 +1,4 @@
-// kabuki playground: a whole cluster or a user's system in a browser tab, or the run of a simulator, or a trace that was saved: served here, or written as a folder.
+// `kabuki playground` serves the playground or writes it to a directory. It shows a cluster, a user's system, a simulation or a trace.
 
 import * as path from 'node:path'
 import { freePort } from '../../../lib/cluster/index.js'
@@ -16,13 +16,13 @@ export interface PlaygroundOptions {
   readonly output: 'text' | 'json'
 }
 
-/** `shown`: a trace, a link, or the file of a system. Only the last takes a link after it. */
+/** `shown` is a trace, a link, or a system's file. Only a system's file can be followed by a link. */
 export async function playground(shown: string | undefined, second: string | undefined, options: PlaygroundOptions): Promise<void> {
   const system = shown !== undefined && linkIn(shown) === undefined && /\.[cm]?[jt]s$/.test(shown) ? shown : undefined
   const named = system === undefined ? shown : second
   const link = named === undefined ? undefined : linkIn(named)
   if (second !== undefined && (system === undefined || link === undefined))
-    throw new Error(`only a link follows, and only the .ts or .js file of a system: kabuki playground system.ts '#seed=7'`)
+    throw new Error(`the second argument must be a link, after a system's .ts or .js file: kabuki playground system.ts '#seed=7'`)
   const trace = link === undefined ? named : undefined
   const place = placeOf(trace, link, options.seed)
   const folder = system === undefined ? pageFolder(trace) : await (await import('./system-page.js')).systemPage(system, link)
@@ -39,7 +39,7 @@ export async function playground(shown: string | undefined, second: string | und
   const server = await serveFolder(folder, await freePort('127.0.0.1', options.port))
   const { port } = server.address() as { readonly port: number }
   const page = `http://127.0.0.1:${port}/${place}`
-  tell({ page }, `${page}\nCtrl-C ends it.`)
+  tell({ page }, `${page}\nPress Ctrl-C to stop.`)
   if (options.open && options.output !== 'json') openBrowser(page)
   if (!interruption.signal.aborted) await new Promise(resolve => interruption.signal.addEventListener('abort', resolve))
   server.closeAllConnections()
@@ -47,12 +47,12 @@ export async function playground(shown: string | undefined, second: string | und
   process.exitCode = 0
 }
 
-/** `#seed=7&…`, or the whole address that somebody sent. */
+/** Accepts `#seed=7&…` or a full URL. */
 const linkIn = (text: string): string | undefined => /^(?:https?:\/\/[^#]*)?#(.*)$/.exec(text)?.[1]
 
-/** What stands in the address behind the page's own. */
+/** The query or fragment to append to the playground's URL. */
 function placeOf(trace: string | undefined, link: string | undefined, seed: number | undefined): string {
-  if (seed !== undefined && (trace ?? link) !== undefined) throw new Error('what is shown has its seed: leave --seed out')
+  if (seed !== undefined && (trace ?? link) !== undefined) throw new Error('a link or trace already has a seed: remove --seed')
   if (trace !== undefined) return `?trace=${traceName}`
   if (seed !== undefined) return `#seed=${seed}`
   if (link === undefined) return ''

@@ -1,4 +1,4 @@
-// The options of `kabuki sim`.
+// Defines the options of `kabuki sim`.
 
 import { type Command, InvalidArgumentError } from 'commander'
 import type { WorkloadName } from '../../../lib/proof/workloads/index.js'
@@ -15,22 +15,26 @@ const strikes = (text: string): readonly number[] => (text === 'none' ? [] : tex
 
 export const define = (command: Command): void =>
   void command
-    .argument('[file]', 'a system of your own actors (kabuki/actors), in place of a workload')
-    .option('--seed <n>', 'the seed, or the first of them', count(0, 2 ** 32 - 1), 1)
-    .option('--seeds <n>', 'run that many seeds, side by side; default: 1, or of a file without --seed 1000', count(1, 1_000_000))
-    .option('--workload <name>', `what runs: ${workloadNames.join(', ')}`, workload, 'kubernetes' as const)
-    .option('--faults <names>', "all: what the seed draws; none; or faults of `kabuki chaos`, such as kill,cut or 'kill --power'", 'all')
-    .option('--for <duration>', 'how much virtual time a run takes; default: the workload’s', duration())
-    .option('--strikes <numbers>', 'of the strikes that fall due only these, with commas between; or none', strikes)
-    .option('--clients <n>', 'at most so many clients', count(0, 1000))
-    .option('--watchers <n>', 'at most so many of those who only watch', count(0, 1000))
-    .option('--operations <n>', 'at most so many operations of all clients together', count(0, 1_000_000))
-    .option('--twice <n>', 'run so many seeds a second time: both runs must be the same', count(0, 1_000_000), 0)
-    .option('--shrink <n>', 'at most so many runs to make a failing seed smaller', count(0, 100_000), 150)
-    .option('--jobs <n>', 'how many run at once; default: one for each core', count(1, 256))
-    .option('--out <directory>', 'where files about failing seeds go', filePath, '.')
-    .option('--trace <file>', 'write all that happens in the run of one seed to that file, for the page to open; .gz: compressed', filePath)
-    .option('--record <file>', 'append what came of it to that file of Markdown', filePath)
+    .argument('[file]', 'simulate your own actors (kabuki/actors) from this file instead of a built-in workload')
+    .option('--seed <n>', 'the seed to run, or the first seed with --seeds', count(0, 2 ** 32 - 1), 1)
+    .option('--seeds <n>', 'number of seeds to run; default: 1, or 1000 for a file without --seed', count(1, 1_000_000))
+    .option('--workload <name>', `the built-in workload to run: ${workloadNames.join(', ')}`, workload, 'kubernetes' as const)
+    .option(
+      '--faults <names>',
+      "all (chosen by the seed), none, or comma-separated `kabuki chaos` faults such as kill,cut or 'kill --power'. To list the names that a workload or file accepts, pass an unknown one, such as `--faults help`",
+      'all'
+    )
+    .option('--for <duration>', 'virtual time for each run; default: set by the workload or file', duration())
+    .option('--strikes <numbers>', 'inject only the scheduled faults with these comma-separated numbers, or none', strikes)
+    .option('--clients <n>', 'maximum number of clients', count(0, 1000))
+    .option('--watchers <n>', 'maximum number of clients that only watch', count(0, 1000))
+    .option('--operations <n>', 'maximum number of operations across all clients', count(0, 1_000_000))
+    .option('--twice <n>', 'run this many of the seeds twice, and check that both runs are identical', count(0, 1_000_000), 0)
+    .option('--shrink <n>', 'maximum number of runs to spend on shrinking a failing seed', count(0, 100_000), 150)
+    .option('--jobs <n>', 'number of seeds to run in parallel; default: one per core', count(1, 256))
+    .option('--out <directory>', 'where to save the files for failing seeds', filePath, '.')
+    .option('--trace <file>', 'write the trace of a single seed for `kabuki playground`; a .gz file is compressed', filePath)
+    .option('--record <file>', 'append the results to this Markdown file', filePath)
     .addOption(output())
     .action(async (file: string | undefined, options: SimOptions) => {
       if (file === undefined) return sim(options)

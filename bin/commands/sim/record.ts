@@ -1,4 +1,4 @@
-// Record: a section about a search, appended to a file of Markdown: of which commit, how much, what was exercised, what was found.
+// Appends a section about a search to a Markdown file: the commit, the amount of work, what was exercised and what was found.
 
 import { execFileSync } from 'node:child_process'
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
@@ -53,7 +53,7 @@ function findings({ lots }: Found, told: readonly Told[]): string[] {
   ])
 }
 
-/** With a mark if the working tree is not what was committed. */
+/** Notes if the working tree has uncommitted changes. */
 function commitOf(directory: string): string {
   const git = (...args: string[]): string =>
     execFileSync('git', args, { cwd: directory, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim()

@@ -1,4 +1,4 @@
-// kabuki sim: workloads in the simulator: one seed to look at, or many side by side to find what breaks, and then made smaller.
+// `kabuki sim` runs built-in workloads in the simulator, one seed or many in parallel, and shrinks the seeds that fail.
 
 import { accessSync, constants } from 'node:fs'
 import { cpus } from 'node:os'
@@ -52,7 +52,7 @@ export interface SimOptions {
   readonly output: 'text' | 'json'
 }
 
-/** Old names of workloads: lines that were printed once still bring back a run. */
+/** Released workload names, so that commands printed by earlier releases still reproduce their runs. */
 const aliases: Readonly<Record<string, WorkloadName>> = { store: 'kv', cluster: 'kubernetes' }
 export const workloadNames: readonly string[] = [...Object.keys(workloads), 'all']
 
@@ -61,7 +61,7 @@ export function workloadOf(name: string): WorkloadName | 'all' | undefined {
   return own === 'all' || isWorkload(own) ? own : undefined
 }
 
-/** Of all seeds of all workloads: one of a whole cluster takes ten times as long as one of a store. */
+/** Each workload's share of the seeds in `--workload all`. A cluster seed takes ten times as long as a store seed. */
 const shares: Readonly<Record<WorkloadName, number>> = {
   kv: 0.2,
   txn: 0.2,
@@ -71,11 +71,11 @@ const shares: Readonly<Record<WorkloadName, number>> = {
   auth: 0.05,
   kubernetes: 0.2
 }
-export const shrunkMax = 3 // Of failing seeds; the others are much the same.
+export const shrunkMax = 3 // Only this many failing seeds are shrunk; the others are usually similar.
 const moduleOf = (workload: WorkloadName): string => seedsUrlOf(workloads[workload].cast)
 
 export async function sim(options: SimOptions): Promise<void> {
-  // Before a search of hours, not after it.
+  // Fail before a search that may take hours.
   if (options.record !== undefined) accessSync(path.dirname(options.record), constants.W_OK)
   const progress = new Progress()
   const lots = lotsOf(options)
@@ -111,7 +111,7 @@ function searched(lots: readonly Lot[], inPool: () => SeedPool, progress: Progre
   return search(inPool(), moduleOf, lots, tell, isStopped)
 }
 
-/** Of many seeds. The first Ctrl-C ends the search with what there is by then; the second ends the process. */
+/** Reports a search's progress. The first Ctrl-C stops the search and keeps its results; the second exits. */
 export function followed(progress: Progress): { readonly tell: (done: Done) => void; readonly isStopped: () => boolean } {
   const startedMs = performance.now()
   let stopped = false
@@ -125,12 +125,10 @@ export function followed(progress: Progress): { readonly tell: (done: Done) => v
   return { tell, isStopped: () => stopped }
 }
 
-/** All that happens is kept of one run, in the thread that runs it. */
 function traceOf(file: string, lots: readonly Lot[]): TraceFile {
   const [first] = lots as readonly [Lot]
   const [seed = 0] = first.seeds
-  if (lots.length > 1 || first.seeds.length > 1 || first.twice > 0)
-    throw new Error('--trace keeps the run of one seed: name it with --seed')
+  if (lots.length > 1 || first.seeds.length > 1 || first.twice > 0) throw new Error('--trace records a single run: choose one with --seed')
   return new TraceFile(file, commandOf({ workload: first.workload, seed, options: first.options }))
 }
 
@@ -172,7 +170,7 @@ function runOptionsOf(workload: WorkloadName, { faults, for: forMs, strikes, cli
 
 function faultsOf(workload: WorkloadName, text: string): readonly string[] {
   if (text === 'none') return []
-  const whyNot = (name: string): string => `the workload ${workload} cannot draw ${name}`
+  const whyNot = (name: string): string => `the ${workload} workload does not support ${name}`
   return [...new Set(readFaultNames(text, { own: workloads[workload].faults, whyNot }))]
 }
 
@@ -185,7 +183,7 @@ async function tellAll(inPool: () => SeedPool, options: SimOptions, { lots }: Fo
   const told: Told[] = []
   for (const one of failing.slice(0, shrunkMax)) {
     const small = await shrunk(inPool(), moduleOf(one.case.workload), one, options.shrink, runs =>
-      progress.tell(`seed ${one.case.seed} of ${one.case.workload} fails; made smaller: ${runs} runs of at most ${options.shrink}`)
+      progress.tell(`seed ${one.case.seed} of ${one.case.workload} fails; shrinking: run ${runs} of at most ${options.shrink}`)
     )
     told.push({ original: one.case, shrunk: small, files: writeFailure(options.out, small.case, small.answer) })
   }

@@ -1,4 +1,4 @@
-// Summary: what a search found, as text.
+// Formats the results of a search of built-in workloads as text.
 
 import { shellWord } from '../../../lib/cluster/index.js'
 import { linkText } from '../../../lib/page/playground/index.js'
@@ -8,11 +8,11 @@ import { formatDuration, listed } from '../../../lib/runtime/std/index.js'
 import { table } from '../../format/table.js'
 
 const strikesShownMax = 40
-const failingShownMax = 20 // Of a workload, as one line each.
-const tableSeedsMin = 20 // Of fewer, shares say little.
+const failingShownMax = 20 // Per workload.
+const tableSeedsMin = 20 // With fewer seeds, percentages mean little.
 const width = 80
 
-/** A failing seed made smaller, and the files that tell of it. */
+/** A shrunk failing seed, and the files that describe it. */
 export interface Told<Name extends string = WorkloadName, Answer = SeedAnswer> {
   readonly original: Case<Name>
   readonly shrunk: Shrunk<Name, Answer>
@@ -40,14 +40,14 @@ function verdict(found: Found, count: number): string[] {
     lots.flatMap(({ results }) => results.flatMap(({ inflicted }) => Object.keys(inflicted).filter(kind => inflicted[kind] !== 0)))
   )
   const under = kinds.size === 0 ? 'without faults' : `under ${kinds.size} kind${kinds.size === 1 ? '' : 's'} of fault`
-  if (isSound(found)) return [`No promise was broken in ${seedsText(count)}, ${under}.`]
-  if (failing === 0) return [`Failed: no promise was broken in ${seedsText(count)}, but what they are to exercise was too rare.`]
-  return [`Failed: ${failing} of ${seedsText(count)} broke a promise, ${under}.`]
+  if (isSound(found)) return [`No guarantee was violated in ${seedsText(count)}, ${under}.`]
+  if (failing === 0) return [`Failed: no guarantee was violated in ${seedsText(count)}, but coverage was too low.`]
+  return [`Failed: ${failing} of ${seedsText(count)} violated a guarantee, ${under}.`]
 }
 
 export const seedsText = (count: number): string => `${count} seed${count === 1 ? '' : 's'}`
 
-/** What failed, made smaller; else seeds that have not run yet. */
+/** Suggests the shrunk failure, or else seeds that have not run yet. */
 function nextOf({ lots }: Found, told: readonly Told[]): string {
   if (told[0] !== undefined) return commandOf(told[0].shrunk.case)
   const workload = lots.length === 1 ? lots[0]?.lot.workload : 'all'
@@ -56,7 +56,7 @@ function nextOf({ lots }: Found, told: readonly Told[]): string {
   return `kabuki sim --workload ${workload} --seed ${last + 1} --seeds ${Math.max(tableSeedsMin, seeds.length)}`
 }
 
-/** What broke a promise, or was looked at alone, can be seen as it happens. */
+/** A playground link for the first failure, or for a seed that ran alone. */
 function seen({ lots }: Found, told: readonly Told[]): string[] {
   const [lot, ...others] = lots.map(({ lot }) => lot)
   const alone = lot !== undefined && others.length === 0 && lot.seeds.length === 1 ? { ...lot, seed: lot.seeds[0] as number } : undefined
@@ -90,7 +90,7 @@ function headOf({ lot, results }: LotFound): string {
   return `${lot.workload}: ${seedsText(results.length)}, ${sum('operations')} operations, ${sum('acknowledged')} writes acknowledged, ${sum('inDoubt')} in doubt`
 }
 
-/** Of few seeds: what happened, and how often. */
+/** For a few seeds: how often each event and fault occurred. */
 function reached({ lot, results }: LotFound): string[] {
   const { events, faults } = workloads[lot.workload]
   const words = (names: readonly string[], of: (result: SeedAnswer) => Readonly<Record<string, number>>): string[] =>
@@ -99,10 +99,10 @@ function reached({ lot, results }: LotFound): string[] {
       return times === 0 ? [] : [`${name} ${times}`]
     })
   const [done, befell] = [words(events, result => result.events), words(faults, result => result.inflicted)]
-  return [listed('exercised  ', done, width), listed('inflicted  ', befell.length === 0 ? ['nothing'] : befell, width)]
+  return [listed('exercised  ', done, width), listed('injected   ', befell.length === 0 ? ['nothing'] : befell, width)]
 }
 
-/** What the seeds of a workload reached, and what befell them. */
+/** Tables of the events that a workload's seeds reached and the faults that they injected. */
 export function exercised(found: LotFound): string[] {
   const { lot, results } = found
   const { events, faults } = workloads[lot.workload]
@@ -118,7 +118,7 @@ export function exercised(found: LotFound): string[] {
       events.map(event => row(event, result => result.events[event]))
     ),
     table(
-      ['INFLICTED', 'SEEDS', 'TIMES'],
+      ['INJECTED', 'SEEDS', 'TIMES'],
       faults.map(fault => row(fault, result => result.inflicted[fault]))
     )
   ]
@@ -133,22 +133,22 @@ const detail = ({ troubles, recoveredMs, traceHash }: SeedAnswer): string[] => [
 
 function toldLines({ original, shrunk, files }: Told): string[] {
   const { answer, runs, isDone } = shrunk
-  const broken = brokenOf(answer)[0] ?? 'nothing, when it was run once more'
+  const broken = brokenOf(answer)[0] ?? 'nothing, when the seed ran again'
   const excerpts = answer.violations.filter(({ guarantee }) => guarantee === broken).map(({ excerpt }) => excerpt)
   const shortest = excerpts.sort((a, b) => a.length - b.length)[0] ?? answer.unknown ?? ''
   return [
     `${commandOf(original)}`,
-    `smaller, after ${runs} runs${isDone ? '' : ' (given up there)'}: ${sizeOf(answer)}`,
+    `shrunk in ${runs} runs${isDone ? '' : ' (--shrink allows more)'}: ${sizeOf(answer)}`,
     `  ${commandOf(shrunk.case)}`,
-    `broken: ${broken}`,
+    `violated: ${broken}`,
     indented(shortest),
-    ...(answer.strikes.length === 0 ? [] : ['strikes:', ...strikeLines(answer)]),
+    ...(answer.strikes.length === 0 ? [] : ['faults (numbered for --strikes):', ...strikeLines(answer)]),
     ...files.map(file => `see ${file}`)
   ]
 }
 
 const sizeOf = ({ strikes, clients, watchers, operations, virtualMs }: SeedAnswer): string =>
-  `${strikes.length} strikes, ${clients} clients, ${watchers} watchers, ${operations} operations, ${formatDuration(virtualMs)}`
+  `${strikes.length} faults, ${clients} clients, ${watchers} watchers, ${operations} operations, ${formatDuration(virtualMs)}`
 
 function strikeLines({ strikes }: SeedAnswer): string[] {
   const shown = strikes.slice(0, strikesShownMax).map(({ number, atMs, kind, faults, lastsMs }) => {

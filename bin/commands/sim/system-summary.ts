@@ -1,4 +1,4 @@
-// System summary: what a search of a user's system found, as text.
+// Formats the results of a search of a user's system as text.
 
 import { shellWord } from '../../../lib/cluster/index.js'
 import { linkText } from '../../../lib/page/playground/index.js'
@@ -16,14 +16,14 @@ export type SystemTold = Told<string, SystemAnswer> & Pick<SystemAnswer, 'failur
 
 interface Commands {
   readonly repeat: string
-  /** Undefined: it has too many faults for a link. */
+  /** Undefined if the run has too many faults for a link. */
   readonly playground: string | undefined
 }
 
-/** Of what actors logged: before a failure among many seeds, and of a seed that runs alone. */
+/** How many log lines to show before a failure among many seeds, and for a seed that runs alone. */
 const logsShownMax = { many: 8, alone: 200 }
 
-/** The page opens at the moment of the failure, if there is one. */
+/** The playground link opens at the moment of the failure, if there is one. */
 export function commandsOf(one: Case<string>, answer?: SystemAnswer): Commands {
   const file = shellWord(one.workload)
   const deeds = answer?.strikes.map(({ atUs, deed }) => ({ atUs, deed })) ?? []
@@ -31,7 +31,7 @@ export function commandsOf(one: Case<string>, answer?: SystemAnswer): Commands {
   return { repeat: `kabuki sim ${file} ${flagsOf(one)}`, playground: link && `kabuki playground ${file} ${shellWord(`#${link}`)}` }
 }
 
-/** `alone`: the one seed that was asked for, if nothing broke in it. */
+/** `alone` is the result of a single requested seed that passed. */
 export function systemSummary(found: SystemFound, told: readonly SystemTold[], alone: SystemAnswer | undefined): string {
   const one = found.lots[0] as LotFound<string, SystemAnswer>
   const { lot, results, crashed } = one
@@ -54,12 +54,12 @@ export function systemSummary(found: SystemFound, told: readonly SystemTold[], a
 
 function toldLines(told: SystemTold, { results }: LotFound<string, SystemAnswer>, logsMax: number): string[] {
   const { original, shrunk, failure, strikes } = told
-  if (failure === undefined)
-    return [`Seed ${original.seed} failed, and passed when it ran again: something in it does not come from the seed.`]
+  if (failure === undefined) return [`Seed ${original.seed} failed, but passed when it ran again: the system is not deterministic.`]
   const alike = results.filter(result => result.failure?.guarantee === failure.guarantee).length
-  const who = alike > 1 && failure.guarantee !== rulesKept ? `${alike} seeds fail so. Seed ${original.seed}` : `Seed ${original.seed} fails`
+  const who =
+    alike > 1 && failure.guarantee !== rulesKept ? `${alike} seeds fail this way. Seed ${original.seed}` : `Seed ${original.seed} fails`
   const isSmaller = JSON.stringify(shrunk.case) !== JSON.stringify(original)
-  const how = isSmaller ? `, made smaller in ${counted(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (--shrink allows more)'}` : ''
+  const how = isSmaller ? `, shrunk in ${counted(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (--shrink allows more)'}` : ''
   return [`${who}${how}:`, ...failureLines(failure, strikes, logsOf(shrunk.answer, logsMax)), ...commandLines(told)]
 }
 
@@ -67,15 +67,15 @@ function logsOf({ logs = [], failure }: SystemAnswer, most: number): Logged[] {
   const before = logs.filter(({ atUs }) => failure === undefined || atUs <= failure.atUs)
   const lines = before.slice(-most).map(({ atUs, address, fields }) => ({ atUs, text: `${address}: ${fields.text}` }))
   const left = before.length - lines.length
-  return left === 0 ? lines : [{ atUs: before[left - 1]?.atUs ?? 0, text: `(${counted(left, 'line')} logged up to here)` }, ...lines]
+  return left === 0 ? lines : [{ atUs: before[left - 1]?.atUs ?? 0, text: `(${counted(left, 'earlier log line')} omitted)` }, ...lines]
 }
 
 const commandLines = ({ repeat, playground }: Commands): string[] => [
   `repeat it:     ${started(repeat)}`,
-  `see it happen: ${playground === undefined ? 'it has too many faults for a link: add --trace FILE, and open that' : started(playground)}`
+  `see it happen: ${playground === undefined ? 'too many faults for a link: add --trace FILE and open that file' : started(playground)}`
 ]
 
-/** The first of the seeds that were undecided, differed when they ran again, or did not end. */
+/** Reports the first seed that was undecided, the first that was not deterministic, and the first that crashed. */
 function otherLines({ lot, results, crashed }: LotFound<string, SystemAnswer>): string[] {
   const repeat = (seed: number): string => `repeat it:     ${started(commandsOf({ ...lot, seed }).repeat)}`
   const unknown = results.filter(result => result.unknown !== undefined)
@@ -85,17 +85,15 @@ function otherLines({ lot, results, crashed }: LotFound<string, SystemAnswer>): 
   return [
     ...(first === undefined ? [] : ['', `Undecided in ${seedsText(unknown.length)}: ${first.unknown}.`]),
     ...(first === undefined || unknown.length === results.length ? [] : [repeat(first.seed)]),
-    ...(differing === undefined
-      ? []
-      : ['', `Seed ${differing.seed} gave two different runs: something in it does not come from the seed.`]),
+    ...(differing === undefined ? [] : ['', `Seed ${differing.seed} gave two different runs: the system is not deterministic.`]),
     ...(crash === undefined ? [] : ['', `Seed ${crash.seed} has no verdict: ${crash.error.split('\n')[0]}`, repeat(crash.seed)])
   ]
 }
 
 function verdictOf(found: SystemFound, { lot, results, crashed }: LotFound<string, SystemAnswer>): string {
   const count = results.length + crashed.length
-  const stopped = count < lot.seeds.length ? ` The search stopped there, of ${lot.seeds.length}.` : ''
-  if (isSound(found)) return `No promise was broken in ${seedsText(count)}.${stopped}`
+  const stopped = count < lot.seeds.length ? ` The search stopped early; ${lot.seeds.length} seeds were planned.` : ''
+  if (isSound(found)) return `No invariant was violated in ${seedsText(count)}.${stopped}`
   return `Failed: ${results.filter(isFailing).length + crashed.length} of ${seedsText(count)} did not pass.${stopped}`
 }
 

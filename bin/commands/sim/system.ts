@@ -1,4 +1,4 @@
-// kabuki sim FILE: a user's system in the simulator: many seeds side by side, and the first of each failure made smaller.
+// `kabuki sim FILE` runs a user's system in the simulator, many seeds in parallel, and shrinks the first seed of each distinct failure.
 
 import { availableParallelism } from 'node:os'
 import { type Done, Here, isSound, type Lot, searchAny, shrunkAny } from '../../../lib/proof/search/index.js'
@@ -17,14 +17,14 @@ import { commandsOf, type SystemFound, type SystemTold, systemSummary } from './
 const seedsDefault = 1_000
 const seedMax = 2 ** 32 - 1
 
-/** Options of workloads, each with what a system has in its place. */
+/** Options that only built-in workloads have, each with the reason. */
 const refused = {
-  workload: 'the file says what runs',
-  clients: 'the file says who its clients are',
-  watchers: 'the file says who its clients are',
-  operations: 'the file says what its clients do',
-  out: 'no files are written, unless you ask for --trace',
-  record: 'keep what -o json prints'
+  workload: 'the file defines what runs',
+  clients: 'the file defines its clients',
+  watchers: 'the file defines its clients',
+  operations: 'the file defines what its clients do',
+  out: 'only --trace and --junit write files',
+  record: 'save the output of -o json instead'
 }
 
 export async function simSystem(file: string, options: SimOptions, isGiven: (option: string) => boolean): Promise<void> {
@@ -53,19 +53,19 @@ export async function simSystem(file: string, options: SimOptions, isGiven: (opt
 
 function lotOf(file: string, options: SimOptions, isGiven: (option: string) => boolean): Lot<string> {
   for (const [name, instead] of Object.entries(refused))
-    if (isGiven(name)) throw new Error(`--${name} is for kabuki’s own workloads, not for ${file}: ${instead}`)
+    if (isGiven(name)) throw new Error(`--${name} only applies to built-in workloads, not to ${file}: ${instead}`)
   const { seed, for: forMs, strikes, trace, twice } = options
   const { seeds = ['seed', 'strikes', 'trace'].some(isGiven) ? 1 : seedsDefault } = options
-  if (trace !== undefined && (seeds > 1 || twice > 0)) throw new Error('--trace keeps the run of one seed: name it with --seed')
-  if (seed + seeds - 1 > seedMax) throw new Error(`seeds end at ${seedMax}: begin with a smaller --seed`)
+  if (trace !== undefined && (seeds > 1 || twice > 0)) throw new Error('--trace records a single run: choose one with --seed')
+  if (seed + seeds - 1 > seedMax) throw new Error(`the highest seed is ${seedMax}: start with a smaller --seed`)
   if (forMs !== undefined && (forMs < forMsMin || forMs > lengthMsMax))
-    throw new Error(`--for is from ${forMsMin}ms to ${formatDuration(lengthMsMax)}; for no faults at all use --faults none`)
+    throw new Error(`--for must be from ${forMsMin}ms to ${formatDuration(lengthMsMax)}; to run without faults, use --faults none`)
   const faults = faultsOf(options.faults)
   const own: RunOptions = { ...(forMs !== undefined && { forMs }), ...(faults && { faults }), ...(strikes && { strikes }) }
   return { workload: file, seeds: Array.from({ length: seeds }, (_, at) => seed + at), twice: Math.min(twice, seeds), options: own }
 }
 
-/** A broken rule ends the search: it is a mistake in the code, and more seeds would say the same. */
+/** Breaking an actor rule stops the search: it is a mistake in the code, and more seeds would only repeat it. */
 function searched(pool: SeedPool, module: string, lot: Lot<string>, progress: Progress): Promise<SystemFound> {
   const { tell, isStopped } = followed(progress)
   let isBroken = false
@@ -82,7 +82,7 @@ function searched(pool: SeedPool, module: string, lot: Lot<string>, progress: Pr
   )
 }
 
-/** In this thread, which writes the file. */
+/** Runs in this thread, which writes the file. */
 async function traced(file: string, module: string, lot: Lot<string>): Promise<SystemFound> {
   const trace = new TraceFile(file, commandsOf({ ...lot, seed: lot.seeds[0] as number }).repeat)
   const found: SystemFound = await searchAny(
@@ -97,7 +97,7 @@ async function traced(file: string, module: string, lot: Lot<string>): Promise<S
   return found
 }
 
-/** The lowest seed of each guarantee that was broken. */
+/** The lowest seed for each violated invariant. */
 function firstOfEach({ lots }: SystemFound): SystemAnswer[] {
   const failing = lots.flatMap(({ results }) => results.filter(result => isFailing(result) && result.failure !== undefined))
   const isFirst = (one: SystemAnswer): boolean => failing.find(({ failure }) => failure?.guarantee === one.failure?.guarantee) === one
@@ -113,7 +113,7 @@ async function toldOf(
   progress: Progress
 ): Promise<SystemTold> {
   const original: Case<string> = { workload, seed: result.seed, options }
-  const tell = (runs: number): void => progress.tell(`seed ${result.seed} fails; made smaller: ${runs} runs of at most ${runsMax}`)
+  const tell = (runs: number): void => progress.tell(`seed ${result.seed} fails; shrinking: run ${runs} of at most ${runsMax}`)
   const sizeOf = ({ strikes }: SystemAnswer) => ({
     strikes: strikes.flatMap(({ number }) => number || []),
     clients: 0,

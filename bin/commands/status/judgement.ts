@@ -1,4 +1,4 @@
-// Judgement: the status of a cluster with what is wrong with it. The command judges, so a cluster that nobody asks judges nothing.
+// Adds the list of problems to a cluster's status. The command computes it, so the cluster does no such work by itself.
 
 import type { ClusterStatus, JudgedStatus } from '../../../lib/kubernetes/health/index.js'
 import { foreignNodesOf, problemsOf, type Seen } from '../../../lib/kubernetes/health/index.js'

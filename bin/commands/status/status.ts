@@ -1,4 +1,4 @@
-// kabuki status: who leads, what is wrong, what runs where; with --all every thread and actor.
+// `kabuki status` shows leaders, problems and what runs where. With --all it shows every thread and actor.
 
 import type { ClusterStatus } from '../../../lib/kubernetes/health/index.js'
 import { ObjectReader } from '../../../lib/proof/chaos-run/index.js'

@@ -1,5 +1,5 @@
-// kabuki status --watch: the state of a cluster, drawn anew as it changes, and below it what happened since. Without a terminal: the state once,
-// then a line for each thing that happens; as JSON, the state in a line each time it changes.
+// `kabuki status --watch` redraws the status as it changes, with recent events below it. Without a terminal it prints the status once
+// and then one line per event. As JSON it prints the status on one line after each change.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clusterStops } from '../../../lib/cluster/index.js'
@@ -13,14 +13,13 @@ import { write } from '../../output.js'
 import { type CommandOptions, call } from '../call.js'
 import { judged } from './judgement.js'
 
-/** Who shows it. */
 interface Teller {
   tell(status: JudgedStatus, news: readonly string[]): void
   end(): void
 }
 
 const everyMs = 250
-const readShareMax = 0.1 // Of the time, so that watching a large cluster is no load on it.
+const readShareMax = 0.1 // The share of time spent reading objects, so that watching a large cluster does not load it.
 const timeoutMs = 5_000
 
 export async function watchStatus(options: CommandOptions): Promise<void> {
@@ -29,7 +28,7 @@ export async function watchStatus(options: CommandOptions): Promise<void> {
   let objects = await reader.read(first)
   let status = judged(first, objects)
   let readAtMs = 0
-  // Beside the looks at the parts, which go on while the API is silent.
+  // Runs in the background, so that component polling continues while the API is down.
   const read = async (now: ClusterStatus): Promise<void> => {
     const beganMs = performance.now()
     readAtMs = Number.POSITIVE_INFINITY
@@ -57,7 +56,7 @@ export async function watchStatus(options: CommandOptions): Promise<void> {
   }
 }
 
-/** Undefined: it has stopped. */
+/** Returns undefined once the cluster has stopped. */
 async function statusNow({ dataDir }: CommandOptions): Promise<ClusterStatus | undefined> {
   try {
     return (await callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, timeoutMs)) as ClusterStatus
@@ -95,7 +94,7 @@ function inLines({ dataDir }: CommandOptions): Teller {
 const sizeDefault = { columns: 80, rows: 24 }
 const newsKept = 200
 
-/** On a screen of its own, so that what stood in the terminal is there again afterwards. */
+/** Uses the alternate screen, so that the terminal's content is restored afterwards. */
 function onScreen({ dataDir }: CommandOptions): Teller {
   const kept: string[] = []
   const leave = (): void => void process.stdout.write('\x1b[?25h\x1b[?1049l')
@@ -119,10 +118,10 @@ function onScreen({ dataDir }: CommandOptions): Teller {
   }
 }
 
-/** What happened last stands first; what does not fit is left out. */
+/** The newest event comes first. Lines that do not fit are dropped. */
 function screenOf(shown: string, kept: readonly string[], columns: number, rows: number): string[] {
   const overview = shown.split('\n')
-  const news = kept.length === 0 ? ['nothing has happened since'] : kept.toReversed()
+  const news = kept.length === 0 ? ['no changes yet'] : kept.toReversed()
   const room = Math.max(3, rows - overview.length - 2)
   return [...overview, '', ...news.slice(0, room)].map(line => fitted(printable(line), columns)).slice(0, rows)
 }

@@ -1,10 +1,10 @@
-// kabuki store save, restore: the state of a cluster as a file, and a new cluster with the state of a file.
+// `kabuki store save` writes a cluster's state to a file, and `restore` creates a new cluster from such a file.
 
 import { kabukiCommand, restoreBackup, saveBackup } from '../../../lib/cluster/index.js'
 import { writeError } from '../../output.js'
 import { type CommandOptions, call, print } from '../call.js'
 
-const withoutVolumes = 'Volumes are not in a backup: it has the objects of claims, but not their files.'
+const withoutVolumes = 'A backup contains PersistentVolumeClaim objects, but not the files in volumes.'
 
 export async function saveStore(file: string, options: CommandOptions & { readonly acceptLoss?: boolean }): Promise<void> {
   const ask = <R>(method: string, params: unknown, timeoutMs?: number): Promise<R> => call(options, method, params, timeoutMs)
@@ -22,7 +22,7 @@ export async function restoreStore(file: string, options: CommandOptions & { rea
   print(options, { ...restored, warnings: [withoutVolumes] }, `${done}\n${withoutVolumes}`)
 }
 
-/** Progress goes to standard error: standard output is the result. */
+/** Progress goes to stderr, because stdout holds the result. */
 function progressOf({ output }: CommandOptions): (text: string) => void {
   return text => void (output === 'json' || writeError(`  ${text}\n`))
 }

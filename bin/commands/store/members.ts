@@ -1,4 +1,4 @@
-// kabuki store members, add, promote, remove, move-leader, replace: who the members of a running cluster's store are.
+// The `kabuki store` subcommands that list or change the members of a running cluster's store.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MembersParams, Replaced, ReplaceParams } from '../../../lib/cluster/index.js'
@@ -9,14 +9,14 @@ import { writeError } from '../../output.js'
 import { type CommandOptions, call, print } from '../call.js'
 
 export interface ReplaceOptions extends CommandOptions {
-  /** Names, or how many; absent: as many as there are voters to go. */
+  /** Names or a count. The default is the number of voters being removed. */
   readonly add?: readonly string[] | number
   readonly remove?: readonly string[]
   readonly timeout: number
 }
 
 const askAgainMs = 200
-/** A failure that may pass, as that of a leader that has just begun and has not heard everybody, is taken for one that lasts after so long. */
+/** How long to retry an error that may be temporary, such as a new leader that has not yet heard from every member. */
 const patienceMs = 10_000
 
 export async function storeMembers(params: MembersParams, options: CommandOptions): Promise<void> {
@@ -32,7 +32,7 @@ function show({ members }: StoreMembers, options: CommandOptions): void {
   print(options, { members }, table(['MEMBER', 'ROLE', 'STARTED'], rows))
 }
 
-/** Until all of it is done. Whatever stops it, what was done stays, and the same wish goes on from there. */
+/** Runs until the replacement is complete. If it is interrupted, the same request resumes where it stopped. */
 export async function replaceStoreMembers(options: ReplaceOptions): Promise<void> {
   const { remove = [], add, timeout } = options
   let wish: ReplaceParams = { ...(add === undefined ? {} : { add }), remove }
@@ -56,7 +56,7 @@ export async function replaceStoreMembers(options: ReplaceOptions): Promise<void
       if (nowMs - wellMs > patienceMs) throw new Error(located(`${text}. ${goOn(replaced.wish)}`, options.dataDir))
     }
     if (nowMs - startedMs > timeout)
-      throw new Error(located(`not done within ${Math.round(timeout / 1000)} s: ${told}. ${goOn(replaced.wish)}`, options.dataDir))
+      throw new Error(located(`not finished after ${Math.round(timeout / 1000)} s: ${told}. ${goOn(replaced.wish)}`, options.dataDir))
     await sleep(askAgainMs)
   }
 }
@@ -64,21 +64,21 @@ export async function replaceStoreMembers(options: ReplaceOptions): Promise<void
 function progressOf({ step, learning, members }: StoreReplacement): string {
   if (step === 'joint') {
     const leaving = members.filter(({ isLeaving }) => isLeaving === true).map(({ address }) => address)
-    return `${leaving.length === 0 ? 'new members join' : `leaving: ${leaving.join(', ')}`}; old and new members decide together`
+    return `${leaving.length === 0 ? 'new members are joining' : `leaving: ${leaving.join(', ')}`}; old and new members vote together`
   }
-  return `learning: ${learning.map(({ address, has, of }) => `${address} has ${has} of ${of} entries`).join(', ')}`
+  return `catching up: ${learning.map(({ address, has, of }) => `${address} has ${has} of ${of} entries`).join(', ')}`
 }
 
-/** That nobody waits out. */
+/** Errors that waiting cannot fix. */
 const isFinal = (code: string): boolean =>
   ['invalid', 'member exists', 'member not found', 'too many learners', 'not enough started members', 'unknown message'].includes(code)
 
 const hints: Readonly<Record<string, string>> = {
-  unhealthy: ': heal what does not answer, or have it go (--remove)',
+  unhealthy: ': heal the members that do not respond, or remove them (--remove)',
   'member exists': ' (--add)',
   'member not found': ': `kabuki store members` lists them',
-  'too many learners': ': `kabuki store remove` removes one, --add names it'
+  'too many learners': ': remove a learner with `kabuki store remove`, or include it in --add'
 }
 
 const goOn = ({ add, remove }: Replacement): string =>
-  `What was done stays; this goes on from there: \`kabuki store replace --add ${add.length === 0 ? '0' : add.join(',')}${remove.length === 0 ? '' : ` --remove ${remove.join(',')}`}\``
+  `Progress is saved; to continue, run \`kabuki store replace --add ${add.length === 0 ? '0' : add.join(',')}${remove.length === 0 ? '' : ` --remove ${remove.join(',')}`}\``

@@ -1,4 +1,4 @@
-// API options: certificates and addresses that a user brings for a cluster, and which controllers run: named as upstream names them.
+// Reads the options for the API's certificates and addresses, and for which controllers run. They have upstream's names.
 
 import type { ClusterOptions } from '../../../lib/cluster/index.js'
 import { textOf } from '../../settings/file-text.js'
@@ -12,11 +12,10 @@ export interface ApiOptions {
   readonly controllers?: string
 }
 
-/** Throws an Error that says what to do. */
 export function apiOf(options: ApiOptions): Pick<ClusterOptions, 'advertiseAddress' | 'credentials' | 'serviceCidr' | 'controllers'> {
   const { clientCaFile, tlsCertFile, tlsPrivateKeyFile, serviceClusterIpRange, controllers } = options
   if ((tlsCertFile === undefined) !== (tlsPrivateKeyFile === undefined))
-    throw new Error('--tls-cert-file and --tls-private-key-file are needed together')
+    throw new Error('--tls-cert-file and --tls-private-key-file must be used together')
   const hasPair = tlsCertFile !== undefined && tlsPrivateKeyFile !== undefined
   return {
     advertiseAddress: options.advertiseAddress,

@@ -1,4 +1,4 @@
-// The options of `kabuki up`, by what they are about. Those that upstream has, too, are called as there.
+// Defines the options of `kabuki up`, in groups. Options that upstream also has keep upstream's names.
 
 import { type Command, Option } from 'commander'
 import { isInner } from '../../../lib/cluster/namespaces/index.js'
@@ -26,70 +26,79 @@ const port = count(1, 65535)
 const several = (text: string, before: readonly string[] = []): readonly string[] => [...before, text]
 
 export function define(up: Command): void {
-  up.argument('[program...]', 'after --: a program to run with KUBECONFIG set, such as your tests; the cluster ends with it')
+  up.argument('[program...]', 'a program to run with KUBECONFIG set, such as your tests, after --; the cluster stops when it exits')
   addOptions(up)
   up.action(async (program: string[], options, command) => {
-    // A word too many is a mistake, not a program.
-    if (program.length > 0 && !process.argv.includes('--')) throw new Error(`what is ${program[0]}? A program to run stands after --`)
+    // A stray argument is a mistake, not a program.
+    if (program.length > 0 && !process.argv.includes('--'))
+      throw new Error(`unexpected argument ${program[0]}: to run a program, put it after --`)
     if (options.runtime === 'runc' && options.detach !== true && !isInner()) return (await import('./outer.js')).upOutside(program)
     const isKept = program.length === 0 || command.getOptionValueSource('dataDir') !== 'default'
     return (await import('./up.js')).up(isKept ? options : { ...options, ephemeral: true }, program)
   })
 }
 
-/** Alone, without what the command does. */
+/** Adds the options without the action, for `startCluster`. */
 export function addOptions(up: Command): void {
   for (const group of [cluster, containers, components, store, access, apiserver, audit]) group(up)
 }
 
 function cluster(up: Command): void {
-  up.option('--nodes <n>', 'how many nodes run pods', count(0, 5000), 3)
+  up.option('--nodes <n>', 'number of worker nodes', count(0, 5000), 3)
     .addOption(kubernetesVersion())
-    .option('--zones <names>', 'run the nodes in a cloud with these zones, with commas between', zones)
-    .option('--ephemeral', 'keep no data: they are in a temporary directory and go with the cluster')
+    .option('--zones <names>', 'spread the nodes over these comma-separated zones of a simulated cloud', zones)
+    .option('--ephemeral', 'use a temporary data directory that is deleted when the cluster stops')
     .addOption(dataDir())
     .option('--detach', 'start in the background and return when the cluster is ready')
-    .option('--no-story', 'do not tell what comes of faults')
-    .option('--port <port>', 'the port of the API; the next free one if it is taken', port, 6443)
-    .option('--advertise-address <address>', 'serve the API to other machines too, at this IPv4 address of this one')
-    .option('--page-port <port>', 'the port of the dashboard; the next free one if it is taken', port, 7400)
-    .option('--time-scale <x>', 'how fast the cluster’s clock runs, up to 60 times real time', scale, 1)
-    .option('--seed <n>', 'the seed of all choices that components make by chance', count(0, 2 ** 32 - 1))
+    .option('--no-story', 'do not report the effects of faults')
+    .option('--port <port>', 'the API port; if it is taken, the next free port is used', port, 6443)
+    .option('--advertise-address <address>', 'also serve the API to other machines, at this local IPv4 address')
+    .option('--page-port <port>', 'the dashboard port; if it is taken, the next free port is used', port, 7400)
+    .option('--time-scale <x>', 'speed of the cluster’s clock, up to 60 times real time', scale, 1)
+    .option('--seed <n>', 'seed for the components’ random choices', count(0, 2 ** 32 - 1))
     .addOption(output())
 }
 
 function containers(up: Command): void {
   up.optionsGroup('Containers:')
     .addOption(
-      new Option('--unknown-images <how>', 'what an image does that kabuki has no stand-in for')
+      new Option('--unknown-images <how>', 'how to handle an image that has no built-in stand-in')
         .choices(['fail', 'simulate'])
         .default('fail')
     )
     .option(
       '--image <name=module>',
-      'a JS module that runs as that image (trusted code), or a folder that is its files; may be given several times',
+      'run a JS module (trusted code) as this image, or use a directory as the image’s files; repeatable',
       several
     )
     .addOption(
-      new Option('--runtime <name>', 'whether containers run stand-ins, their real images (Linux), or only simulate life')
+      new Option('--runtime <name>', 'what containers run: built-in stand-ins, real images (Linux only), or nothing but a simulated status')
         .choices(['stand-in', 'runc', 'simulated'])
         .default('stand-in')
     )
-    .option('--kubelet-root-dir <directory>', 'where drivers of volumes (CSI) and devices find each kubelet: DIRECTORY/NODE', filePath)
-    .option('--pod-manifest-path <directory>', 'static pods, which run on every node while their files are there', filePath)
-    .option('--manifest-url <url>', 'static pods from a URL that answers with a Pod or a PodList; asked every 20 s', httpUrl)
-    .option('--manifest-url-header <name:value>', 'headers for that URL, with commas between; may be given several times', httpHeaders)
+    .option('--kubelet-root-dir <directory>', 'where CSI and device drivers find each kubelet, as DIRECTORY/NODE', filePath)
+    .option(
+      '--pod-manifest-path <directory>',
+      'a directory of static pod manifests; the pods run on every node while their files exist',
+      filePath
+    )
+    .option('--manifest-url <url>', 'a URL that returns static pods as a Pod or PodList; polled every 20 s', httpUrl)
+    .option('--manifest-url-header <name:value>', 'comma-separated headers to send to --manifest-url; repeatable', httpHeaders)
 }
 
 function components(up: Command): void {
   up.optionsGroup('Components:')
-    .option('--apiservers <n>', 'how many apiservers', count(1, 3), 1)
-    .option('--controller-managers <n>', 'how many controller-managers, one of which leads; 0: you run one', count(0, 3), 1)
-    .option('--controllers <names>', 'which controllers run, with commas between; * is all, -name leaves one out; default: *')
-    .option('--schedulers <n>', 'how many schedulers, one of which leads; 0: you run one', count(0, 3), 1)
-    .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration: profiles, plugins, their weights and arguments', filePath)
-    .option('--scheduler-plugin <module>', 'a JS module that has a say in where pods go: trusted code; may be given several times', several)
-    .option('--node-grace <duration>', 'how long a node may be silent before it is NotReady; default: 50s', duration(timerMsMax, 1_000))
+    .option('--apiservers <n>', 'number of API servers', count(1, 3), 1)
+    .option('--controller-managers <n>', 'number of controller managers, with one leader; use 0 to run your own', count(0, 3), 1)
+    .option('--controllers <names>', 'comma-separated controllers to run; * means all, and -name excludes one; default: *')
+    .option('--schedulers <n>', 'number of schedulers, with one leader; use 0 to run your own', count(0, 3), 1)
+    .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration with profiles, plugins, weights and arguments', filePath)
+    .option('--scheduler-plugin <module>', 'a JS module (trusted code) that filters or scores nodes; repeatable', several)
+    .option(
+      '--node-grace <duration>',
+      'how long a node can be unresponsive before it becomes NotReady; default: 50s',
+      duration(timerMsMax, 1_000)
+    )
     .addOption(
       new Option('--node-threads <how>', 'whether the kubelets and kube-proxies of the first eight nodes have a thread each, or share one')
         .choices(['each', 'one'])
@@ -97,62 +106,70 @@ function components(up: Command): void {
     )
     .option(
       '--thread-memory-bytes <n>',
-      'the memory budget of each thread; a small one lowers the store’s quota; default: enough for a full store',
+      'memory budget for each thread; a small budget lowers the store’s quota; default: enough for a full store',
       count(2 ** 29, 2 ** 43)
     )
     .addOption(
-      new Option('--proxy-mode <mode>', 'how kube-proxies choose an endpoint').choices(Object.keys(proxyModes)).default('userspace')
+      new Option('--proxy-mode <mode>', 'how kube-proxy chooses an endpoint').choices(Object.keys(proxyModes)).default('userspace')
     )
     .option(
       '--service-cluster-ip-range <range>',
-      'where Services get their addresses, of IPv4, IPv6 or both; default: loopback addresses',
+      'the address range for Services: IPv4, IPv6 or both; default: loopback addresses',
       serviceRange
     )
 }
 
 function store(up: Command): void {
   up.optionsGroup('Store:')
-    .option('--stores <n>', 'how many members the store has: an odd number', odd, 3)
+    .option('--stores <n>', 'number of store members; must be odd', odd, 3)
     .option(
       '--store-quota-bytes <n>',
-      'how much the store may hold before it refuses to grow; default: 2 GiB, or what fits the memory',
+      'size at which the store rejects writes that add data; default: 2 GiB, or as much as fits in memory',
       count(1 << 20, 2 ** 40)
     )
-    .option('--etcd-port <port>', 'have the store’s members answer the etcd v3 API, on this port and those after it', port)
-    .option('--etcd-insecure', 'answer it in plain text, to everybody on this machine')
+    .option('--etcd-port <port>', 'serve the etcd v3 API from the store’s members, on consecutive ports starting with this one', port)
+    .option('--etcd-insecure', 'serve the etcd API without TLS, to every user of this machine')
     .addOption(
-      new Option('--etcd-servers <urls>', 'a real etcd as the store: http(s)://host:port, with commas between')
+      new Option('--etcd-servers <urls>', 'use a real etcd as the store, given as comma-separated http(s)://host:port URLs')
         .argParser(etcdServers)
         .conflicts(['stores', 'etcdPort', 'etcdInsecure'])
     )
-    .option('--etcd-prefix <prefix>', 'where in that etcd the cluster is kept', '/registry')
-    .option('--etcd-cafile <file>', 'the authority that signed the certificates of that etcd; default: those of the system', filePath)
-    .option('--etcd-certfile <file>', 'the certificate to show to that etcd', filePath)
-    .option('--etcd-keyfile <file>', 'the key of that certificate', filePath)
-    .option('--member-keys <file>', 'join the cluster in that etcd, with what `kabuki member keys` wrote; needed once', filePath)
+    .option('--etcd-prefix <prefix>', 'the cluster’s key prefix in that etcd', '/registry')
+    .option('--etcd-cafile <file>', 'the CA that signed that etcd’s certificates; default: the system’s CAs', filePath)
+    .option('--etcd-certfile <file>', 'the client certificate for that etcd', filePath)
+    .option('--etcd-keyfile <file>', 'the private key for --etcd-certfile', filePath)
+    .option(
+      '--member-keys <file>',
+      'join the cluster in that etcd, using the file from `kabuki member keys`; only needed the first time',
+      filePath
+    )
   settings(up, encryptionFlags)
 }
 
 function access(up: Command): void {
   up.optionsGroup('Certificates and users:')
-    .option('--tls-cert-file <file>', 'the certificate that the API shows; default: one that the cluster makes', filePath)
-    .option('--tls-private-key-file <file>', 'the key of that certificate', filePath)
-    .option('--client-ca-file <file>', 'an authority whose certificates say who a client is, besides the cluster’s own', filePath)
-    .option('--token-auth-file <file>', 'users with tokens, in lines of token,user,uid,"group1,group2"', filePath)
+    .option('--tls-cert-file <file>', 'the API’s serving certificate; default: generated by the cluster', filePath)
+    .option('--tls-private-key-file <file>', 'the private key for --tls-cert-file', filePath)
+    .option('--client-ca-file <file>', 'a CA for client certificates, in addition to the cluster’s own', filePath)
+    .option('--token-auth-file <file>', 'a file of static tokens, with lines of token,user,uid,"group1,group2"', filePath)
   settings(up, { ...authenticationFlags, ...authorizationFlags })
 }
 
 function apiserver(up: Command): void {
-  up.optionsGroup('What upstream has off by default:')
-    .addOption(new Option('--enable-admission-plugins <name>', 'an admission plugin').choices(['OwnerReferencesPermissionEnforcement']))
+  up.optionsGroup('Optional Kubernetes features:')
+    .addOption(
+      new Option('--enable-admission-plugins <name>', 'enable an admission plugin that is off by default').choices([
+        'OwnerReferencesPermissionEnforcement'
+      ])
+    )
     .option(
       '--feature-gates <gates>',
-      'features, as ImageVolume=true,AllBeta=false; docs/reference/versions.md lists them',
+      'set feature gates, such as ImageVolume=true,AllBeta=false; see docs/reference/versions.md',
       switches('ImageVolume')
     )
     .option(
       '--runtime-config <versions>',
-      'API versions that are off by default, as admissionregistration.k8s.io/v1beta1=true',
+      'enable API versions that are off by default, such as admissionregistration.k8s.io/v1beta1=true',
       switches('api/beta', 'true')
     )
 }

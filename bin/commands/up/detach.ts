@@ -1,4 +1,4 @@
-// kabuki up --detach: the same command again, as a process of its own, with its output in the logs.
+// `kabuki up --detach` runs the same command as a background process that writes its output to the log.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -24,12 +24,13 @@ interface Ready {
   readonly etcd: readonly string[]
 }
 
-const askTimeoutMs = 60_000 // Then it is asked again: the cluster itself gives up when it comes no further, and says why.
+const askTimeoutMs = 60_000 // Per attempt. The cluster itself gives up if it makes no progress, and logs why.
 const lookEveryMs = 10
 
 export async function detach(options: UpOptions): Promise<void> {
   const { dataDir, port } = options
-  if (options.ephemeral === true) throw new Error('--detach needs a data directory, to be found again: leave --ephemeral out')
+  if (options.ephemeral === true)
+    throw new Error('--detach needs a data directory so that other commands can find the cluster: remove --ephemeral')
   const { signal } = new Interruption()
   await claimDataDir(dataDir)
   const log = path.resolve(dataDir, 'logs', 'kabuki.log')
@@ -65,14 +66,14 @@ export async function detach(options: UpOptions): Promise<void> {
   }
   for (const line of linesIn(log, before)) if (line.startsWith('warning: ')) writeError(`${line}\n`)
   const taken = new URL(api).port === String(port) ? '' : `  port ${port} is taken: the API is on ${new URL(api).port}\n`
-  print(options, where, taken + summary(`kabuki is up, in the background (pid ${pid})`, where, options))
+  print(options, where, taken + summary(`kabuki is up in the background (pid ${pid})`, where, options))
   process.exit(0)
 }
 
-/** Until it is. The cluster of somebody else who was faster is not it. */
+/** Waits for this child to be ready. Another cluster that started first in the same directory does not count. */
 async function readyOf({ pid }: ChildProcess, dataDir: string): Promise<Ready> {
   for (;;) {
-    const socket = controlSocketPath(dataDir) // That of a long path is known once the cluster has made it.
+    const socket = controlSocketPath(dataDir) // For a long path, the socket's location is known only after the cluster creates it.
     const ready = (await callControl(socket, { method: 'ready', params: {} }, askTimeoutMs).catch(() => undefined)) as Ready | undefined
     if (ready !== undefined && ready.pid === pid) return ready
     await sleep(lookEveryMs)
@@ -81,11 +82,11 @@ async function readyOf({ pid }: ChildProcess, dataDir: string): Promise<Ready> {
 
 const linesIn = (log: string, before: number): string[] => fs.readFileSync(log).subarray(before).toString().trimEnd().split('\n')
 
-/** In the words of the process that failed, with all their lines: they are the last that it wrote. */
+/** Returns the child's own error message, which is the last thing that it logged. */
 function reasonIn(log: string, before: number, { signalCode }: ChildProcess): string {
   const lines = linesIn(log, before)
   const from = lines.findLastIndex(line => line.startsWith('kabuki: '))
   if (from >= 0) return lines.slice(from).join('\n').slice('kabuki: '.length)
-  const how = signalCode === null ? 'did not start' : `was ended by ${signalCode}`
+  const how = signalCode === null ? 'did not start' : `was killed by ${signalCode}`
   return `the cluster ${how}; the last lines of ${log}:\n${lines.slice(-5).join('\n')}`
 }

@@ -1,4 +1,4 @@
-// Etcd options: a real etcd as the store of a cluster, named as kube-apiserver names it.
+// Reads the options that make a real etcd the cluster's store. They have kube-apiserver's names.
 
 import { InvalidArgumentError } from 'commander'
 import type { ClusterShape } from '../../../lib/plan/index.js'
@@ -22,23 +22,20 @@ export function etcdServers(text: string): readonly string[] {
     return url !== undefined && /^https?:$/.test(url.protocol) && url.hostname !== '' && url.pathname === '/'
   })
   if (!fits || servers.length > serversMax)
-    throw new InvalidArgumentError(`up to ${serversMax} of http://host:port or https://host:port, with commas between`)
+    throw new InvalidArgumentError(`up to ${serversMax} comma-separated URLs of the form http://host:port or https://host:port`)
   return servers
 }
 
-/** Throws an Error that says what to do. */
 export function etcdOf(options: EtcdOptions): ClusterShape['etcd'] {
   const { etcdServers, etcdPrefix, etcdCafile, etcdCertfile, etcdKeyfile } = options
   const hasTls = etcdCafile !== undefined || etcdCertfile !== undefined || etcdKeyfile !== undefined
   if (etcdServers === undefined) {
-    if (options.memberKeys !== undefined)
-      throw new Error('--member-keys joins a cluster that is kept in a real etcd: --etcd-servers says which')
-    if (hasTls || etcdPrefix !== '/registry')
-      throw new Error('--etcd-prefix and the certificates of etcd are for --etcd-servers: say which')
+    if (options.memberKeys !== undefined) throw new Error('--member-keys joins a cluster that is stored in a real etcd: add --etcd-servers')
+    if (hasTls || etcdPrefix !== '/registry') throw new Error('--etcd-prefix and the etcd certificate options require --etcd-servers')
     return undefined
   }
   if ((etcdCertfile === undefined) !== (etcdKeyfile === undefined))
-    throw new Error('--etcd-certfile and --etcd-keyfile are needed together')
+    throw new Error('--etcd-certfile and --etcd-keyfile must be used together')
   const tls = {
     ...(etcdCafile === undefined ? {} : { caPem: textOf(etcdCafile) }),
     ...(etcdCertfile === undefined ? {} : { certPem: textOf(etcdCertfile) }),

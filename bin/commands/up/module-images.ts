@@ -1,4 +1,4 @@
-// ModuleImages: `--image name=./module.mjs`, as often as wanted: JS modules that run as images, and folders whose files are one.
+// Reads `--image name=./module.mjs`, which makes a JS module or a directory an image.
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
@@ -13,8 +13,8 @@ export async function moduleImages(texts: readonly string[]): Promise<readonly M
     const name = text.slice(0, at)
     const file = path.resolve(text.slice(at + 1))
     if (at < 1 || parseImage(name) === undefined)
-      throw new Error(`--image takes the name of an image, =, and the path of a JS module or a folder, not ${JSON.stringify(text)}`)
-    if (!existsSync(file)) throw new Error(`${file} does not exist: --image ${name}= takes the path of a JS module or a folder`)
+      throw new Error(`--image takes NAME=PATH, where PATH is a JS module or a directory, not ${JSON.stringify(text)}`)
+    if (!existsSync(file)) throw new Error(`${file} does not exist: --image ${name}= takes the path of a JS module or a directory`)
     return { name, url: pathToFileURL(file).href }
   })
 }

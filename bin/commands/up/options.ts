@@ -1,4 +1,4 @@
-// UpOptions: the options of `kabuki up`, and the cluster that they ask for. `startCluster` takes the same.
+// Turns the options of `kabuki up` into cluster options. `startCluster` uses the same code.
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
@@ -53,27 +53,27 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
   readonly kubeletRootDir?: string
 }
 
-/** Reads all files that they name. Throws an Error that says what is wrong with them, before anything starts. */
+/** Reads every file that the options name, and throws on invalid input before anything starts. */
 export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptions> {
-  if (options.etcdInsecure === true && options.etcdPort === undefined) throw new Error('--etcd-insecure says how: --etcd-port says where')
+  if (options.etcdInsecure === true && options.etcdPort === undefined) throw new Error('--etcd-insecure requires --etcd-port')
   if (options.podManifestPath !== undefined && !existsSync(options.podManifestPath))
     throw new Error(`${options.podManifestPath} does not exist: --pod-manifest-path takes a directory`)
   if (options.manifestUrlHeader !== undefined && options.manifestUrl === undefined)
-    throw new Error('--manifest-url-header says what to send: --manifest-url says where')
+    throw new Error('--manifest-url-header requires --manifest-url')
   if (options.runtime !== 'simulated' && options.nodes > standInNodesMax)
     throw new Error(
-      `--nodes ${options.nodes}: there are addresses for ${standInNodesMax} nodes with containers; --runtime simulated runs more, whose containers are nothing but their status`
+      `--nodes ${options.nodes}: at most ${standInNodesMax} nodes can run containers; for more, use --runtime simulated, which only simulates their status`
     )
   refuseIdleOptions(options)
   const images = await moduleImages(options.image ?? [])
   const listedTokens = await tokensOf(options.tokenAuthFile)
   const settings = await settingsOf(flagsOf(options))
   const given = { ...shapeOf(options), ...apiOf(options), images, listedTokens, settings }
-  const read = { ...given, kubernetesVersion: versionToStart(given) } // It decides what a scheduler's configuration may have.
+  const read = { ...given, kubernetesVersion: versionToStart(given) } // The version decides which scheduler settings are valid.
   return { ...read, ...(await schedulerOf(options, read)) }
 }
 
-/** Options for a component that does not run. */
+/** Rejects options for a component that does not run. */
 function refuseIdleOptions({ schedulers, schedulerConfig, schedulerPlugin, controllerManagers, controllers, zones }: UpOptions): void {
   const idle = [
     [schedulers === 0 && schedulerConfig, '--scheduler-config', '--schedulers'],
@@ -81,10 +81,10 @@ function refuseIdleOptions({ schedulers, schedulerConfig, schedulerPlugin, contr
     [controllerManagers === 0 && controllers !== undefined, '--controllers', '--controller-managers'],
     [controllerManagers === 0 && zones, '--zones', '--controller-managers']
   ].find(([isGiven]) => isGiven)
-  if (idle !== undefined) throw new Error(`${idle[1]} needs kabuki’s own component, and ${idle[2]} 0 starts none: leave one of them out`)
+  if (idle !== undefined) throw new Error(`${idle[1]} configures a component that ${idle[2]} 0 turns off: remove one of the two options`)
 }
 
-/** As commander names them: `auditLogPath`. */
+/** Commander stores `--audit-log-path` as `auditLogPath`. */
 function flagsOf(options: UpOptions): Readonly<Record<string, readonly string[]>> {
   const names = Object.keys(settingFlags)
   const values = options as unknown as Readonly<Record<string, string | boolean | readonly string[] | undefined>>
@@ -92,7 +92,7 @@ function flagsOf(options: UpOptions): Readonly<Record<string, readonly string[]>
   return Object.fromEntries(given.flatMap(([name, value]) => (value === undefined ? [] : [[name, [value].flat().map(String)]])))
 }
 
-/** What reads it is loaded when there is something to read. */
+/** Loads the scheduler's code only if an option needs it. */
 async function schedulerOf({ schedulerConfig: file, schedulerPlugin: modules = [] }: UpOptions, read: ClusterOptions) {
   const plugins = modules.length === 0 ? [] : await (await import('./scheduler-plugins.js')).schedulerPlugins(modules)
   const configuration = file === undefined ? undefined : (await import('./scheduler-file.js')).schedulerConfigurationOf(file, plugins, read)

@@ -1,4 +1,4 @@
-// kabuki up --runtime runc, as the user started it: the same command again in namespaces of its own. A program after `--` runs out here.
+// `kabuki up --runtime runc` runs the same command again in new namespaces. A program after `--` runs outside them.
 
 import { constants } from 'node:os'
 import { startInner } from '../../../lib/cluster/namespaces/index.js'
@@ -15,5 +15,5 @@ export async function upOutside(program: readonly string[]): Promise<void> {
     process.exit(code)
   }
   if (typeof first === 'number') process.exit(first)
-  writeError(`kabuki: the cluster was ended by ${first}\n`, () => process.exit(128 + constants.signals[first]))
+  writeError(`kabuki: the cluster was killed by ${first}\n`, () => process.exit(128 + constants.signals[first]))
 }

@@ -1,4 +1,4 @@
-// SchedulerFile: `--scheduler-config scheduler.yaml`: a KubeSchedulerConfiguration, read and checked before anything starts.
+// Reads and validates the KubeSchedulerConfiguration of `--scheduler-config` before anything starts.
 
 import * as path from 'node:path'
 import { type GateChoice, gatesOf } from '../../../lib/kubernetes/gates/index.js'
@@ -6,7 +6,6 @@ import { schedulerSettings, type UserPlugin } from '../../../lib/kubernetes/sche
 import { textOf } from '../../settings/file-text.js'
 import { faulty, plainOf } from '../../settings/plain.js'
 
-/** As plain data. Throws an Error that says what is wrong, and where. */
 export function schedulerConfigurationOf(file: string, plugins: readonly UserPlugin[], choice?: GateChoice): unknown {
   const value = withFiles(plainOf('scheduler-config', file), path.dirname(file))
   const read = schedulerSettings(value, plugins, gatesOf(choice))
@@ -20,7 +19,7 @@ interface Tls {
   readonly keyFile?: string
 }
 
-/** Certificates that extenders name by their files go along as what is in them: the scheduler reads no files. */
+/** Inlines the extenders' certificate files, because the scheduler cannot read files. */
 function withFiles(value: unknown, directory: string): unknown {
   const { extenders } = (value ?? {}) as { readonly extenders?: readonly ({ readonly tlsConfig?: Tls } | null)[] }
   if (!Array.isArray(extenders)) return value

@@ -1,5 +1,4 @@
-// SchedulerPlugins: `--scheduler-plugin ./luck.mjs`, as often as wanted: JS modules that have a say in where pods go. Each is run once to see
-// what it is.
+// Reads `--scheduler-plugin ./luck.mjs`. Each module is imported once here to check what it exports.
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
@@ -11,7 +10,7 @@ export async function schedulerPlugins(files: readonly string[]): Promise<readon
   for (const file of files) {
     const fault = (why: string): Error => new Error(`--scheduler-plugin ${file}: ${why}`)
     const full = path.resolve(file)
-    if (!existsSync(full)) throw fault('it does not exist')
+    if (!existsSync(full)) throw fault('the file does not exist')
     const url = pathToFileURL(full).href
     const module = (await import(url).catch((error: unknown) => {
       throw fault(error instanceof Error ? error.message : String(error))
@@ -19,9 +18,9 @@ export async function schedulerPlugins(files: readonly string[]): Promise<readon
     const { name, filter, score, weight = 1 } = module.default ?? {}
     if (typeof name !== 'string' || !/^[A-Za-z]\w*$/.test(name)) throw fault('its default export needs a name, such as Luck')
     if (typeof filter !== 'function' && typeof score !== 'function')
-      throw fault('its default export needs a function filter, score, or both')
+      throw fault('its default export needs a filter function, a score function, or both')
     if (!Number.isInteger(weight) || (weight as number) < 1) throw fault('its weight must be a whole number above 0')
-    if ([...defaultPlugins, ...found].some(one => one.name === name)) throw fault(`there is another plugin ${name}`)
+    if ([...defaultPlugins, ...found].some(one => one.name === name)) throw fault(`a plugin named ${name} already exists`)
     found.push({ name, url, filters: typeof filter === 'function', scores: typeof score === 'function', weight: weight as number })
   }
   return found

@@ -1,4 +1,4 @@
-// StartOptions: what `startCluster` was given, read as the words of `kabuki up`: the same is taken, checked and refused, in the same words.
+// Parses the options of `startCluster` as flags of `kabuki up`, so that both validate alike and give the same errors.
 
 import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
@@ -11,7 +11,7 @@ import { usageFault } from '../../output.js'
 import { addOptions } from './definition.js'
 import { clusterOptionsOf, type UpOptions } from './options.js'
 
-/** One that the command line has no word for, as it is data or for tests alone: it is passed on. */
+/** These options have no flag, because they are data or only for tests. They are passed through. */
 const plain = [
   'historyMs',
   'podDelayMs',
@@ -26,7 +26,7 @@ const plain = [
   'schedulerPlugins'
 ] as const satisfies readonly (keyof StartOptions)[]
 
-/** Called otherwise there. */
+/** Options whose flag has a different name. */
 const flagOf: Readonly<Record<string, string>> = {
   nodeGraceMs: 'node-grace',
   podManifests: 'pod-manifest-path',
@@ -38,7 +38,6 @@ const flagOf: Readonly<Record<string, string>> = {
 
 const notHere = ['detach', 'output', 'ephemeral']
 
-/** Throws an Error that says what is wrong. */
 export async function readStartOptions({ flags = [], images = [], ...options }: StartOptions): Promise<ClusterOptions> {
   const passedOn = Object.fromEntries(plain.flatMap(name => (options[name] === undefined ? [] : [[name, options[name]]])))
   const spoken = Object.entries(options).filter(([name]) => !Object.hasOwn(passedOn, name))
@@ -48,11 +47,11 @@ export async function readStartOptions({ flags = [], images = [], ...options }: 
     ...flags
   ]
   const { podDelayMs = 0 } = options
-  if (!(Number.isFinite(podDelayMs) && podDelayMs >= 0)) throw new Error(`podDelayMs is a number of milliseconds, not ${podDelayMs}`)
+  if (!(Number.isFinite(podDelayMs) && podDelayMs >= 0)) throw new Error(`podDelayMs must be a number of milliseconds, not ${podDelayMs}`)
   const read = await clusterOptionsOf(parse(words))
   if (options.schedulerConfiguration !== undefined) await judgeScheduler(options, read)
   if (read.schedulers === 0 && (options.schedulerConfiguration !== undefined || (options.schedulerPlugins ?? []).length > 0))
-    throw new Error('schedulerConfiguration and schedulerPlugins are for kabuki’s scheduler, and schedulers: 0 starts none')
+    throw new Error('schedulerConfiguration and schedulerPlugins configure the scheduler, which schedulers: 0 turns off')
   return { ...read, ...passedOn }
 }
 
@@ -74,13 +73,13 @@ function parse(words: readonly string[]): UpOptions {
     throw new Error(usageFault((error as Error).message.replace(/^error: /, '').replaceAll('\n', ' ')))
   }
   const other = notHere.find(name => command.getOptionValueSource(name) === 'cli')
-  if (other !== undefined) throw new Error(`--${other} is for the command: startCluster has none`)
+  if (other !== undefined) throw new Error(`--${other} only applies to the kabuki command, not to startCluster`)
   return { ...command.opts<UpOptions>(), ephemeral: command.getOptionValueSource('dataDir') === 'default' }
 }
 
 function wordsOf(name: string, value: unknown): readonly string[] {
   const flag = `--${getOwn(flagOf, name) ?? name.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
-  const isUsual = !value && value === defaultShape[name as keyof ClusterShape] // 0, false or '': nothing was asked for.
+  const isUsual = !value && value === defaultShape[name as keyof ClusterShape] // A default of 0, false or '' needs no flag.
   if (value === undefined || isUsual) return []
   if (value === true) return [flag]
   if (name === 'nodeGraceMs') return [`${flag}=${value}ms`]

@@ -1,5 +1,5 @@
-// Storyteller: `kabuki up` in the foreground tells what comes of faults, whoever injects them. It is loaded at the first fault, and
-// listens only from a fault until all is well again.
+// Reports the effects of faults while `kabuki up` runs in the foreground, whoever injects them. It is loaded at the first fault, and
+// follows the cluster only until it recovers.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { answerControl, type Cluster, type FirstWrite, type LoggedAction } from '../../../lib/cluster/index.js'
@@ -8,11 +8,11 @@ import { isSettled } from '../../../lib/page/views/index.js'
 import { milestoneLines, StoryLines, verdictLines } from '../../format/story.js'
 import { Follower } from '../chaos/follower.js'
 
-/** It stops listening so long after the last fault. The pods of a dead node are replaced after six minutes. */
+/** How long to keep following after the last fault. A dead node's pods are replaced after six minutes. */
 const listensMs = 10 * 60_000
 const lookMs = 500
 
-/** The story that is being told: its latest action, and how many of its actions were faults. */
+/** The report in progress: its latest action, and how many of its actions were faults. */
 interface Story {
   last: LoggedAction
   faults: number
@@ -29,7 +29,7 @@ export class Storyteller {
     this.#say = say
   }
 
-  /** A fault or a healing has begun. While a story is told, it becomes a part of that one. */
+  /** Called when a fault or a heal begins. It joins the report in progress, if there is one. */
   async hear(logged: LoggedAction): Promise<void> {
     this.#faultMs = performance.now()
     const { pageUrl } = this.#cluster
@@ -54,14 +54,14 @@ export class Storyteller {
       if (write.atUs === undefined)
         write = (await this.#ask<FirstWrite | null>('firstWrite', { id: first.record.id, ifConcerned: true })) ?? write
       const { faults, ended } = await this.#ask<FaultList>('faults', {})
-      // The last action is known in both times, the trace's and the wall clock's.
+      // The last action has both a trace time and a wall-clock time.
       const { action, record } = story.last
       const endUs = action.atUs + Math.max(0, ...ended.map(({ endedMs = 0 }) => endedMs - record.sinceMs)) * 1000
       const account = follower.aftermath.accountOf(first.action, faults.length > 0 ? undefined : endUs, write, follower.knownUs ?? 0)
       const isLast = isSettled(account) || performance.now() - this.#faultMs > listensMs
       for (const line of [...lines.next(account, isLast), ...follower.lagLines(isLast)]) this.#say(line)
       if (!isLast) continue
-      // Of several faults, nobody can say which one a leader or a write came after.
+      // With several faults, a new leader or first write cannot be attributed to one of them.
       const milestones = story.faults === 1 && first.action.isHarm ? milestoneLines(account) : []
       const inForce = faults.map(({ id }) => id)
       return this.#say([...milestones, ...verdictLines(account, inForce)].join('\n'))

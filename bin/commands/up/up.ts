@@ -1,4 +1,4 @@
-// kabuki up: starts a cluster, says how to reach it, and keeps it until Ctrl-C or `kabuki down`.
+// `kabuki up` starts a cluster, prints how to reach it, and runs until Ctrl-C or `kabuki down`.
 
 import * as path from 'node:path'
 import { Cluster } from '../../../lib/cluster/index.js'
@@ -15,7 +15,8 @@ import type { Storyteller } from './storyteller.js'
 import { etcdAccessOf, summary, type Where } from './where.js'
 
 export async function up(options: UpOptions, program: readonly string[] = []): Promise<void> {
-  if (options.detach === true && program.length > 0) throw new Error(`--detach does not wait for ${program[0]}: leave one of them out`)
+  if (options.detach === true && program.length > 0)
+    throw new Error(`--detach cannot be used with a program (${program[0]}): remove one of the two`)
   if (options.detach === true) return detach(options)
   if (isInner()) await joinOuter()
   const startedMs = performance.now()
@@ -48,7 +49,7 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
   process.exit(0)
 }
 
-/** The story is no part of the cluster, which goes on if it cannot be told. */
+/** The cluster keeps running if reporting fails. */
 function tellFaults(cluster: Cluster, options: UpOptions): void {
   let teller: Promise<Storyteller> | undefined
   cluster.actions.onAdded = logged => {
@@ -57,7 +58,7 @@ function tellFaults(cluster: Cluster, options: UpOptions): void {
   }
 }
 
-/** Until the program ends; its exit code is ours. */
+/** Runs the program, then exits with its exit code. */
 async function host(cluster: Cluster, program: readonly string[]): Promise<void> {
   if (isInner()) {
     await tellReady(cluster.kubeconfig) // The outer process runs it, and then stops the cluster.

@@ -1,4 +1,4 @@
-// Where: how to reach a cluster that is up, as data and as text with commands to be pasted.
+// Describes how to reach a running cluster, as data and as text with commands to paste.
 
 import * as path from 'node:path'
 import { kabukiCommand, shellWord } from '../../../lib/cluster/index.js'
@@ -13,7 +13,7 @@ export interface Where {
   readonly page?: string
   readonly etcd?: EtcdAccess
   readonly keptIn?: string
-  /** Its number, if it is not the first of its cluster. */
+  /** The member's number, unless it is the cluster's first member. */
   readonly member?: number
   readonly kubeconfig: string
   readonly logs: string
@@ -28,13 +28,12 @@ export interface WhereOptions {
 
 interface EtcdAccess {
   readonly endpoints: string
-  /** Of client certificates; none in plain text. */
+  /** Client certificate files; absent without TLS. */
   readonly cacert?: string
   readonly cert?: string
   readonly key?: string
 }
 
-/** How etcdctl gets in. */
 export function etcdAccessOf(urls: readonly string[], dataDir: string): { readonly etcd?: EtcdAccess } {
   if (urls.length === 0) return {}
   const endpoints = urls.join(',')
@@ -54,23 +53,23 @@ function etcdLines(etcd: EtcdAccess | undefined): string[] {
   return [`  etcd        ETCDCTL_API=3 etcdctl --endpoints ${endpoints.replaceAll('http://', '')}${files}`]
 }
 
-/** Each command on a line of its own, to be pasted as it is. */
+/** Each command has its own line, so that it can be pasted. */
 export function summary(headline: string, where: Where, { dataDir, ephemeral, etcdServers }: WhereOptions): string {
   const { kubernetesVersion, api, advertised, page, etcd, keptIn, member, kubeconfig, logs } = where
   const here = ephemeral === true ? path.dirname(kubeconfig) : dataDir
   const victim = etcdServers === undefined ? 'control-0/store' : `${control(0, member)}/etcd-storage`
   return [
     headline,
-    `  kubernetes  ${kubernetesVersion}${kubernetesVersion === latestVersion ? '' : ` (--kubernetes-version has newer ones, up to ${latestVersion})`}`,
+    `  kubernetes  ${kubernetesVersion}${kubernetesVersion === latestVersion ? '' : ` (--kubernetes-version selects newer ones, up to ${latestVersion})`}`,
     `  api         ${api}`,
     ...(advertised === undefined ? [] : [`              ${advertised} from other machines`]),
-    ...(page === undefined ? [] : [`  page        ${page}`]),
+    ...(page === undefined ? [] : [`  dashboard   ${page}`]),
     ...etcdLines(etcd),
-    ...(keptIn === undefined ? [] : [`  kept in     ${keptIn}`]),
+    ...(keptIn === undefined ? [] : [`  stored in   ${keptIn}`]),
     ...(member === undefined ? [] : [`  member      ${member}`]),
     `  kubeconfig  ${kubeconfig}`,
     `  logs        ${logs}`,
-    'try, in another terminal:',
+    'try these in another terminal:',
     `  export KUBECONFIG=${shellWord(kubeconfig)}`,
     '  kubectl get nodes',
     ...['status', `chaos kill ${victim}`, 'down'].map(command => `  ${kabukiCommand(command, here)}`)

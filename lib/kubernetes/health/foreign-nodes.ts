@@ -1,11 +1,11 @@
-// Foreign nodes: those that run on no machine of this process, as their Nodes and pods say.
+// Lists the nodes that run outside this process, from their Node and Pod objects.
 
 import { isOwnNodeName, memberOf } from '../names/index.js'
 import { findCondition } from '../object/index.js'
 import type { Stored } from './owners.js'
 import type { ClusterStatus, ForeignNodeLine } from './status.js'
 
-/** A Node that is left of one of this kabuki's own is not among them. */
+/** Excludes Node objects left over from this process's own nodes. */
 export function foreignNodesOf({ machines }: Pick<ClusterStatus, 'machines'>, objects: readonly Stored[]): ForeignNodeLine[] {
   const members = new Set(machines.filter(({ name }) => name !== 'root').map(({ name }) => memberOf(name)))
   const pods = new Map<string, number>()

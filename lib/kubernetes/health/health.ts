@@ -1,16 +1,16 @@
-// Health: whether an object is as it was asked for, in words. What a condition says goes before what could be guessed.
+// Describes whether an object has reached its desired state. Conditions take precedence over guesses.
 
 import type { TracedObject } from '../../runtime/trace/index.js'
 import { findCondition, isBeingDeleted } from '../object/index.js'
 
-/** `bad`: it does not get there by itself. `waiting`: it is on its way. `over`: there is nothing more to come of it. */
+/** `bad` will not recover by itself, `waiting` is in progress, and `over` has finished. */
 export type Level = 'bad' | 'waiting' | 'good' | 'over'
 
 export interface Health {
   readonly level: Level
   /** A few words: `2 of 3 ready`. */
   readonly text: string
-  /** Why, as Kubernetes says it; often empty. */
+  /** The reason that Kubernetes gives; often empty. */
   readonly reason: string
 }
 
@@ -22,7 +22,7 @@ interface Condition {
 }
 
 const health = (level: Level, text: string, reason = ''): Health => ({ level, text, reason })
-const known = new WeakMap<TracedObject, Health>() // What was told once is never changed.
+const known = new WeakMap<TracedObject, Health>() // Traced objects are immutable.
 
 export function healthOf(object: TracedObject): Health {
   let found = known.get(object)
@@ -39,12 +39,12 @@ function ofKind(object: TracedObject): Health {
   const { kind, metadata, status } = object
   const found = ((Object.hasOwn(byKind, kind) && byKind[kind]) || anything)(object)
   const isUnseen = followers.has(kind) && Number(status?.observedGeneration ?? 0) < Number(metadata.generation ?? 0)
-  return isUnseen && found.level !== 'bad' ? health('waiting', 'not seen by its controller yet') : found
+  return isUnseen && found.level !== 'bad' ? health('waiting', 'not yet observed by its controller') : found
 }
 
 function ending({ metadata }: TracedObject): Health {
   const finalizers = (metadata.finalizers as readonly string[] | undefined) ?? []
-  return health('waiting', 'ending', finalizers.length === 0 ? '' : `it waits for ${finalizers.join(', ')}`)
+  return health('waiting', 'terminating', finalizers.length === 0 ? '' : `waiting for ${finalizers.join(', ')}`)
 }
 
 const conditionsOf = ({ status }: TracedObject): readonly Condition[] => (Array.isArray(status?.conditions) ? status.conditions : [])
@@ -62,7 +62,7 @@ const byKind: Readonly<Record<string, (object: TracedObject) => Health>> = {
   DaemonSet: ({ status }) => counted(status?.desiredNumberScheduled ?? 0, status?.numberReady),
   Job: jobHealth,
   PersistentVolumeClaim: ({ status }) =>
-    status?.phase === 'Bound' ? health('good', 'bound') : health(status?.phase === 'Lost' ? 'bad' : 'waiting', 'waits for a volume')
+    status?.phase === 'Bound' ? health('good', 'bound') : health(status?.phase === 'Lost' ? 'bad' : 'waiting', 'waiting for a volume')
 }
 
 // Pods ------------------------------------------------------------------------------------------------
@@ -78,7 +78,7 @@ interface ContainerStatus {
   }
 }
 
-/** Reasons of waiting that are the usual way to a start. */
+/** Waiting reasons that are part of a normal start. */
 const usualReasons = new Set(['ContainerCreating', 'PodInitializing', ''])
 
 const containersOf = ({ status }: TracedObject): readonly ContainerStatus[] => [
@@ -97,11 +97,11 @@ function podHealth(pod: TracedObject): Health {
   const scheduled = condition(pod, 'PodScheduled')
   if (scheduled?.status === 'False')
     return health(scheduled.reason === 'SchedulingGated' ? 'waiting' : 'bad', 'has no node', said(scheduled))
-  if ((spec?.nodeName ?? '') === '') return health('waiting', 'waits for a node')
+  if ((spec?.nodeName ?? '') === '') return health('waiting', 'waiting for a node')
   const ready = condition(pod, 'Ready')
   if (ready?.status === 'True') return health('good', 'ready')
-  if (status?.phase === 'Running') return health('waiting', 'runs, not ready', said(ready))
-  return health('waiting', `starts on ${spec.nodeName}`)
+  if (status?.phase === 'Running') return health('waiting', 'running, not ready', said(ready))
+  return health('waiting', `starting on ${spec.nodeName}`)
 }
 
 const failures = (pod: TracedObject): string =>
@@ -115,35 +115,35 @@ export function containerHealth({ ready = false, state = {} }: ContainerStatus):
     const { exitCode, reason = '', message = '' } = terminated
     return exitCode === 0 ? health('over', 'finished') : health('bad', `exited with ${exitCode}`, message || reason)
   }
-  if (running !== undefined) return ready ? health('good', 'runs') : health('waiting', 'runs, not ready')
+  if (running !== undefined) return ready ? health('good', 'running') : health('waiting', 'running, not ready')
   const { reason = '', message = '' } = waiting ?? {}
-  return usualReasons.has(reason) ? health('waiting', 'is being made') : health('bad', reason, message)
+  return usualReasons.has(reason) ? health('waiting', 'being created') : health('bad', reason, message)
 }
 
 // What makes pods ---------------------------------------------------------------------------------------
 
 function counted(asked: number, ready = 0): Health {
-  if (asked === 0) return health('over', 'scaled to none')
+  if (asked === 0) return health('over', 'scaled to zero')
   return ready >= asked ? health('good', `${ready} ready`) : health('waiting', `${ready} of ${asked} ready`)
 }
 
 function replicasHealth(object: TracedObject, ready: number | undefined): Health {
   const failure = condition(object, 'ReplicaFailure')
-  if (failure?.status === 'True') return health('bad', 'cannot make its pods', said(failure))
+  if (failure?.status === 'True') return health('bad', 'cannot create its pods', said(failure))
   return counted(object.spec?.replicas ?? 1, ready)
 }
 
 function deploymentHealth(object: TracedObject): Health {
   const { spec, status } = object
   const progressing = condition(object, 'Progressing')
-  if (progressing?.status === 'False') return health('bad', 'does not progress', said(progressing))
+  if (progressing?.status === 'False') return health('bad', 'is not progressing', said(progressing))
   const plain = replicasHealth(object, status?.readyReplicas)
   if (plain.level === 'bad') return plain
   const asked = spec?.replicas ?? 1
   const updated = status?.updatedReplicas ?? 0
   const isRolling = updated < asked || (status?.replicas ?? 0) > updated
   return isRolling && asked > 0
-    ? health('waiting', `rolls out: ${updated} of ${asked} are new, ${status?.readyReplicas ?? 0} ready`)
+    ? health('waiting', `rolling out: ${updated} of ${asked} updated, ${status?.readyReplicas ?? 0} ready`)
     : plain
 }
 
@@ -160,13 +160,13 @@ function jobHealth(job: TracedObject): Health {
 function nodeHealth(node: TracedObject): Health {
   const ready = condition(node, 'Ready')
   if (ready === undefined) return health('waiting', 'has not reported yet')
-  if (ready.status !== 'True') return health('bad', ready.status === 'Unknown' ? 'is not heard of' : 'is not ready', said(ready))
+  if (ready.status !== 'True') return health('bad', ready.status === 'Unknown' ? 'stopped reporting' : 'is not ready', said(ready))
   const pressures = conditionsOf(node).filter(({ type, status }) => status === 'True' && /Pressure$|^NetworkUnavailable$/.test(type))
   if (pressures.length > 0) return health('bad', pressures.map(({ type }) => type).join(', '), pressures.map(said).join('; '))
-  return node.spec?.unschedulable === true ? health('waiting', 'ready, takes no new pods') : health('good', 'ready')
+  return node.spec?.unschedulable === true ? health('waiting', 'ready, cordoned') : health('good', 'ready')
 }
 
-/** Of a kind that nobody told of here: what most controllers say, also those of custom resources. */
+/** For any other kind, including custom resources, uses the conditions that most controllers set. */
 function anything(object: TracedObject): Health {
   for (const type of ['Ready', 'Available', 'Synced', 'Established']) {
     const found = condition(object, type)

@@ -1,4 +1,4 @@
-// health: what is wrong with a cluster, for `kabuki status` and for the page. Pure.
+// Finds a cluster's problems, for `kabuki status` and the dashboard. Pure.
 
 export { foreignNodesOf } from './foreign-nodes.js'
 export { containerHealth, type Health, healthOf, type Level } from './health.js'

@@ -1,11 +1,11 @@
-// Links: ways between machines that have something wrong with them, in sentences.
+// Describes faulty links between machines in sentences.
 
-/** `ways`: `from>to`, in both directions mostly. `how` completes `a is … all others`. */
+/** `ways` holds `from>to` pairs, usually in both directions. `how` completes `a is … all others`. */
 export function linksInWords(machines: readonly string[], ways: readonly string[], how: string): string[] {
   const pairs = new Set(ways.map(way => way.split('>').sort().join(' and ')))
   const byMachine = new Map<string, string[]>()
   for (const pair of pairs) for (const name of pair.split(' and ')) byMachine.set(name, [...(byMachine.get(name) ?? []), pair])
-  const known = new Set(machines) // A foreign node is none of "all others".
+  const known = new Set(machines) // "All others" does not include foreign nodes.
   const of = (name: string): readonly string[] =>
     (byMachine.get(name) ?? []).filter(pair => pair.split(' and ').every(end => known.has(end)))
   const alone = machines.filter(name => machines.length > 2 && of(name).length >= machines.length - 1)

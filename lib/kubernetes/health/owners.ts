@@ -1,14 +1,14 @@
-// Owners: objects with what belongs to them, and which of those is the reason if one is not as asked for.
+// Links objects to their owners, and finds the owned object that makes an owner unhealthy.
 
 import type { TracedObject } from '../../runtime/trace/index.js'
 import { type Health, healthOf, type Level } from './health.js'
 
 export interface Stored {
-  /** Where the store keeps it: `deployments/default/web`. */
+  /** The key in the store, such as `deployments/default/web`. */
   readonly key: string
-  /** Null: it is deleted. */
+  /** Null if the object is deleted. */
   readonly object: TracedObject | null
-  /** Since when it is as it is. */
+  /** When it last changed. */
   readonly atUs: number
 }
 
@@ -21,21 +21,21 @@ export interface Item extends Stored {
 
 export interface Trouble {
   readonly level: Level
-  /** Who is the reason: itself, or something that belongs to it. */
+  /** The cause: the object itself, or one that it owns. */
   readonly item: Item
 }
 
-/** Owners may be anything that was written, even a circle. */
+/** Owner references may form a cycle. */
 const depthMax = 8
 
-/** What only a warning tells, by its reason: the status of the object is that of one on its way. */
+/** Problems that only a warning event reveals, by its reason. The object's status looks like normal progress. */
 const warnings: ReadonlyMap<unknown, string> = new Map([
   ['FailedMount', 'cannot mount a volume'],
   ['FailedMapVolume', 'cannot map a volume'],
   ['FailedAttachVolume', 'cannot attach a volume'],
-  ['FailedCreatePodSandBox', 'gets no sandbox'],
-  ['FailedPrepareDynamicResources', 'does not get its devices'],
-  ['FailedCreate', 'cannot make its pods']
+  ['FailedCreatePodSandBox', 'cannot create its sandbox'],
+  ['FailedPrepareDynamicResources', 'cannot prepare its devices'],
+  ['FailedCreate', 'cannot create its pods']
 ])
 
 export const itemOf = (key: string, object: TracedObject, atUs: number): Item => ({
@@ -47,7 +47,7 @@ export const itemOf = (key: string, object: TracedObject, atUs: number): Item =>
   owned: []
 })
 
-/** All that are there but events, by their uids. */
+/** Returns all existing objects except events, by UID. */
 export function itemsOf(all: readonly Stored[]): Map<string, Item> {
   const items = new Map<string, Item>()
   const events: TracedObject[] = []
@@ -69,7 +69,7 @@ export function itemsOf(all: readonly Stored[]): Map<string, Item> {
   return items
 }
 
-/** Once it has, a warning of before is over. */
+/** Once an object has started, earlier warnings no longer apply. */
 function hasNotBegun({ object: { kind, metadata, spec, status }, health }: Item): boolean {
   if (health.level !== 'waiting' || metadata.deletionTimestamp !== undefined) return false
   if (kind === 'Job') return spec?.suspend !== true && !status?.active && !status?.succeeded
@@ -83,7 +83,7 @@ function ownerUid({ metadata }: TracedObject): string {
   return (owners.find(({ controller }) => controller === true) ?? owners[0])?.uid ?? ''
 }
 
-/** The worst of an object and of all that belongs to it; of what is bad the last in the chain: it is the reason of the others. */
+/** The worst health of an object and everything it owns. The deepest bad object wins, because it causes the others. */
 export function troubleOf(item: Item, depth = 0): Trouble {
   let worst: Trouble = { level: item.health.level, item }
   if (depth === depthMax) return worst
@@ -99,17 +99,16 @@ export function troubleOf(item: Item, depth = 0): Trouble {
 const createdOf = ({ object }: Item): string => String(object.metadata.creationTimestamp ?? '')
 const replacers = new Set(['ReplicaSet', 'ReplicationController', 'StatefulSet', 'DaemonSet'])
 
-/** What failed is kept to be looked at, also after another has taken its place. */
+/** A failed pod or Job is kept for inspection even after it has been replaced. */
 function isSuperseded(part: Item, owner: Item): boolean {
   const { kind } = owner.object
   if (kind === 'CronJob') return part.health.text === 'failed' && owner.owned.some(other => createdOf(other) > createdOf(part))
   return part.object.status?.phase === 'Failed' && (replacers.has(kind) || (kind === 'Job' && owner.health.level === 'over'))
 }
 
-/** What runs something, or is there for it. */
 const workloadKinds = new Set(['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job', 'CronJob', 'ReplicationController', 'Pod'])
 
-/** Nobody owns it but a node, as of a static pod; and it runs pods, or owns what does. */
+/** A workload runs pods, or owns something that does, and has no owner except a Node (as a static pod has). */
 export const isWorkload = (item: Item): boolean =>
   (item.owner === undefined || item.owner.object.kind === 'Node') && item.object.kind !== 'Node' && runsSomething(item, 0)
 

@@ -1,4 +1,4 @@
-// Parts: what is wrong with the actors of a cluster, as they are and by what they show of themselves.
+// Finds problems with a cluster's actors, from their state and the facts that they show.
 
 import { type Facts, machineOf } from '../../runtime/actor/index.js'
 import { addTo } from '../../runtime/std/index.js'
@@ -9,22 +9,22 @@ export interface Part {
   readonly address: string
   readonly actor: string
   readonly state: ActorLine['state']
-  /** Beside its own: `onDemand`, it is not started before somebody needs it; `removed`, it is no member of the store any more. */
+  /** The actor's own facts, plus `onDemand` (not started until needed) and `removed` (no longer a store member). */
   readonly facts: Facts
 }
 
-/** They come and go, and stand still with who starts them. */
+/** These actors start and stop routinely, and pause with the actor that starts them. */
 const starters: Readonly<Record<string, readonly string[]>> = { controller: ['controller-manager'], container: ['containers', 'runc'] }
 const isUp = ({ state }: Part): boolean => state === 'running' || state === 'paused'
 
-/** Without those that nobody misses. */
+/** Drops the actors that are not expected to run. */
 export const expected = (parts: readonly Part[]): Part[] =>
   parts.filter(
     ({ actor, state, facts }) =>
       facts.removed !== true && facts.role !== 'removed' && (state !== 'down' || (facts.onDemand !== true && starters[actor] === undefined))
   )
 
-/** A machine of which nothing runs is one problem. */
+/** A machine on which nothing runs counts as one problem. */
 export function partProblems(parts: readonly Part[]): Problem[] {
   const machines = new Map<string, Part[]>()
   for (const part of parts) {
@@ -39,7 +39,12 @@ export function partProblems(parts: readonly Part[]): Problem[] {
   })
 }
 
-const states = { paused: 'is paused', down: 'is down', held: 'is held down', 'given up': 'ended too often and was given up' } as const
+const states = {
+  paused: 'is paused',
+  down: 'is down',
+  held: 'is held down',
+  'given up': 'crashed too often and is no longer restarted'
+} as const
 
 function problemsWith({ address, actor, state, facts }: Part, neighbours: readonly Part[]): Problem[] {
   const { alarms = '', problem = '', down = '', ready } = facts
@@ -63,16 +68,16 @@ export function leaderless(parts: readonly Part[], component: string): Problem[]
     ({ address, state, facts }) =>
       state === 'running' && (facts.role === 'leader' || facts.leader === true || isOfOtherMember(facts.holder, address))
   )
-  return all.length === 0 || isLed ? [] : [{ subject: component, level: 'waiting', text: `no ${component} leads` }]
+  return all.length === 0 || isLed ? [] : [{ subject: component, level: 'waiting', text: `${component} has no leader` }]
 }
 
-/** Why no member of the store can be followed by a majority; undefined: one can, or there is no store. `cuts`: `from>to`. */
+/** Why no member can reach a majority; undefined if one can, or if there is no store. `cuts` holds `from>to` pairs. */
 export function quorumLoss(parts: readonly Part[], cuts: readonly string[]): string | undefined {
   const voters = parts.filter(({ actor, facts }) => actor === 'store' && facts.role !== 'learner')
   const able = voters.filter(({ state, facts }) => state === 'running' && facts.role !== 'rejoining').map(one => machineOf(one.address))
   const needed = (voters.length >> 1) + 1
   const reached = (one: string): string[] => able.filter(other => !cuts.includes(`${one}>${other}`) && !cuts.includes(`${other}>${one}`))
   if (voters.length === 0 || able.some(one => reached(one).length >= needed)) return undefined
-  if (able.length >= needed) return `no ${needed} of its ${voters.length} members reach each other`
+  if (able.length >= needed) return `no ${needed} of its ${voters.length} members can reach each other`
   return voters.length === 1 ? 'its only member cannot vote' : `${able.length} of its ${voters.length} members can vote`
 }

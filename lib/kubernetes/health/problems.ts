@@ -1,7 +1,6 @@
-// Problems: the one judgement of whether all is well with a cluster. `kabuki status` and the page say what it says.
-//
-// Guarantee: it finds none only if every part runs, every link is whole, every node is ready and every workload is as asked for. A Job that
-// runs, a pod that ends and a node that is cordoned are as asked for.
+// Decides whether a cluster is healthy. `kabuki status` and the dashboard both use it.
+// It finds no problems only if every component runs, every link works, every node is ready and every workload is in its desired state.
+// A running Job, a terminating pod and a cordoned node are not problems.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { linksInWords } from './links.js'
@@ -11,17 +10,17 @@ import type { Problem } from './status.js'
 
 export interface Seen {
   readonly parts: readonly Part[]
-  /** Ways between machines: `from>to`. */
+  /** Cut links, as `from>to`. */
   readonly cuts: readonly string[]
   readonly slowMs: Readonly<Record<string, number>>
-  /** Nodes, workloads with their pods, and events; or why they cannot be seen. */
+  /** Nodes, workloads, pods and events, or the reason why they cannot be read. */
   readonly objects: readonly Stored[] | string
 }
 
 /** The subject of the problem that stops everything. */
 export const quorum = 'quorum'
 
-/** Causes stand before what comes of them. */
+/** Causes are listed before their effects. */
 export function problemsOf({ parts: all, cuts, slowMs, objects }: Seen): Problem[] {
   const parts = expected(all)
   const machines = [...new Set(parts.map(({ address }) => machineOf(address)))].filter(name => name !== 'root')
@@ -30,13 +29,13 @@ export function problemsOf({ parts: all, cuts, slowMs, objects }: Seen): Problem
   return [
     ...(loss === undefined
       ? leaderless(parts, 'store')
-      : [bad(quorum, `the store has lost its quorum: ${loss}`, 'Nothing can be written, and objects say how things were before.')]),
+      : [bad(quorum, `the store has lost its quorum: ${loss}`, 'Writes fail, and the state of objects may be out of date.')]),
     ...partProblems(parts),
     ...['controller-manager', 'scheduler'].flatMap(component => leaderless(parts, component)),
     ...[...linksInWords(machines, cuts, 'cut off from'), ...linksInWords(machines, Object.keys(slowMs), 'slow to reach')].map(text =>
       bad('network', text)
     ),
-    ...(typeof objects === 'string' ? [bad('api', 'nodes and workloads cannot be judged', objects)] : objectProblems(objects))
+    ...(typeof objects === 'string' ? [bad('api', 'nodes and workloads cannot be checked', objects)] : objectProblems(objects))
   ]
 }
 
@@ -47,7 +46,6 @@ function objectProblems(objects: readonly Stored[]): Problem[] {
   return [...nodes, ...workloads.filter(({ level }) => level === 'bad'), ...workloads.filter(({ level }) => level !== 'bad')]
 }
 
-/** What is wrong with a workload or with what belongs to it; undefined: nothing. */
 export function workloadProblem(item: Item): Problem | undefined {
   const { level, item: reason } = troubleOf(item)
   return level === 'bad' || (level === 'waiting' && !isUsual(reason)) ? problemOf(item, reason) : undefined

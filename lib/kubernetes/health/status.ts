@@ -1,4 +1,4 @@
-// Status: the state of a running cluster's parts, and its problems, as `kabuki status -o json` prints them.
+// The types of a running cluster's status, as `kabuki status -o json` prints it.
 
 import type { LinkCondition } from '../../runtime/actor/index.js'
 import type { NetworkStatus } from '../network/index.js'
@@ -10,12 +10,12 @@ export interface ClusterStatus {
   readonly dataDir: string
   readonly kubeconfig: string
   readonly api: string
-  /** Where other machines find the API, and what this one has of the routes between them. Absent: the cluster is on one machine. */
+  /** The API address for other machines, and this machine's routes to them. Both are absent in a cluster on one machine. */
   readonly advertised?: string
   readonly network?: NetworkStatus | undefined
-  readonly etcd: readonly string[] // Where etcd's API is answered.
-  readonly keptIn: string // The real etcd that keeps the cluster, and where in it; empty: stores of its own do.
-  readonly members?: readonly MemberLine[] // The kabukis that are this cluster. Absent: its keys were never handed over.
+  readonly etcd: readonly string[] // The endpoints that serve etcd's API.
+  readonly keptIn: string // The real etcd and prefix that store the cluster; empty with the built-in store.
+  readonly members?: readonly MemberLine[] // The kabuki processes in this cluster. Absent if its keys were never exported.
   readonly uptimeMs: number
   readonly clusterTime: string // RFC 3339
   readonly timeScale: number
@@ -24,9 +24,9 @@ export interface ClusterStatus {
   readonly threads: readonly ThreadLine[]
   readonly actors: readonly ActorLine[]
   readonly leaders: Readonly<Record<string, string>> // Elected component -> the address of its leader.
-  readonly faults?: readonly FaultLine[] // Those in force. Absent: the cluster was started by an earlier release.
+  readonly faults?: readonly FaultLine[] // The active faults. Absent if an earlier release started the cluster.
   readonly cuts: readonly string[] // `from>to`
-  /** By `from>to`: the jitter of links, and the shares that they lose, double or reorder. Absent as `slowMs` is. */
+  /** By `from>to`: each link's jitter and its rates of loss, duplication and reordering. Absent when `slowMs` is. */
   readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
   readonly slowMs?: Readonly<Record<string, number>> // By `from>to`. Absent: the cluster was started by an earlier release.
 }
@@ -34,22 +34,22 @@ export interface ClusterStatus {
 export interface MemberLine {
   readonly number: number
   readonly host: string
-  readonly address?: string // The one that it advertises.
+  readonly address?: string // The advertised address.
   readonly api: string
-  readonly state: 'running' | 'down' | 'unknown' // Unknown: etcd does not answer.
+  readonly state: 'running' | 'down' | 'unknown' // `unknown` means that etcd is not responding.
   readonly isSelf: boolean
 }
 
 /** What the command prints: the cluster's own status, and the problems that `problemsOf` finds. */
 export interface JudgedStatus extends ClusterStatus {
   readonly problems: readonly Problem[]
-  /** What traffic between machines lacks. The cluster works by itself without it. */
+  /** What traffic between machines still needs. The cluster itself works without it. */
   readonly missing?: readonly string[]
-  /** Absent: there are none, or the API does not list them. */
+  /** Absent if there are none, or if the API cannot list them. */
   readonly foreignNodes?: readonly ForeignNodeLine[]
 }
 
-/** A node whose kubelet is no actor of this process: a real one, or one of another kabuki. */
+/** A node whose kubelet runs outside this process: a real node, or a node of another kabuki process. */
 export interface ForeignNodeLine {
   readonly name: string
   readonly isReady: boolean
@@ -58,27 +58,26 @@ export interface ForeignNodeLine {
   readonly address: string
   readonly kubeletVersion: string
   readonly containerRuntime: string
-  /** Those that have not ended. */
+  /** The number of pods that have not finished. */
   readonly pods: number
 }
 
 export interface Problem {
   /** A machine, an actor, a component, an object as `deployments/default/web`; or `quorum`, `network`, `api`. */
   readonly subject: string
-  /** `bad`: it does not pass by itself. `waiting`: it may. */
+  /** A `bad` problem does not resolve by itself; a `waiting` one may. */
   readonly level: 'bad' | 'waiting'
   readonly text: string
-  /** Why, mostly in the words of Kubernetes. */
+  /** The reason, usually as Kubernetes gives it. */
   readonly detail?: string
-  /** What `kabuki chaos resume` has to be given to end it. */
+  /** The argument for `kabuki chaos resume` that fixes the problem. */
   readonly resume?: string
 }
 
 export interface FaultLine {
   readonly id: string
-  /** As the words of its command. */
+  /** The fault in `kabuki chaos` syntax. */
   readonly text: string
-  /** What was hit. */
   readonly targets: readonly string[]
   readonly untilMs?: number
 }
@@ -108,6 +107,6 @@ export interface ActorLine {
   readonly mailbox: number
   readonly turns: number
   readonly busyMs: number
-  /** What it shows of itself: role, term, leader, ready and the like. */
+  /** The facts that the actor shows, such as role, term, leader and ready. */
   readonly [fact: string]: string | number | boolean
 }

@@ -1,4 +1,4 @@
-// Version hint: the flag that would enable what clients have tried to use. API servers show this among their facts.
+// Suggests the flag that enables features which clients have tried to use. API servers list those features among their facts.
 
 import type { Facts } from '../../runtime/actor/index.js'
 
@@ -9,5 +9,5 @@ export function versionHint(servers: readonly Partial<Facts>[]): string | undefi
     .sort()
     .at(-1)
   if (version === undefined) return undefined
-  return `a client used ${[...names].join(', ')}, which this version of Kubernetes drops or refuses: start with --kubernetes-version ${version}`
+  return `a client used ${[...names].join(', ')}, which this version of Kubernetes drops or rejects: start with --kubernetes-version ${version}`
 }

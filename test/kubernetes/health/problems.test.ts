@@ -23,7 +23,7 @@ const ofParts: [what: string, changed: Part[], cuts: string[], says: string[]][]
   ['two', [part('b/store', 'down'), part('c/store', 'paused')], [], [`${lost}: 1 of its 3 members can vote`, 'b is down', 'c is paused']],
   ['a learner has no vote', [part('b/store', 'down'), part('d/store', 'down', { role: 'learner' })], [], ['b is down', 'd is down']],
   ['nobody misses who was removed', [part('d/store', 'down', { removed: true })], [], []],
-  ['an election', [part('a/store')], [], ['no store leads']],
+  ['an election', [part('a/store')], [], ['store has no leader']],
   ['a link', [], both('a', 'b'), ['a and b are cut off from each other']],
   ['a machine', [], ['a', 'b', 'w'].flatMap(name => both('c', name)), ['c is cut off from all others']],
   [
@@ -31,7 +31,7 @@ const ofParts: [what: string, changed: Part[], cuts: string[], says: string[]][]
     [],
     ['a>b', 'b>c', 'c>a'],
     [
-      `${lost}: no 2 of its 3 members reach each other`,
+      `${lost}: no 2 of its 3 members can reach each other`,
       ...['a and b', 'b and c', 'a and c'].map(two => `${two} are cut off from each other`)
     ]
   ],
@@ -45,7 +45,7 @@ const ofParts: [what: string, changed: Part[], cuts: string[], says: string[]][]
     'a manager, with its controllers',
     [{ ...manager, state: 'paused' }, part('a/gc', 'paused', {}, 'controller')],
     [],
-    ['a/controller-manager is paused', 'no controller-manager leads']
+    ['a/controller-manager is paused', 'controller-manager has no leader']
   ]
 ]
 
@@ -60,7 +60,7 @@ t.test('parts', async t => {
   }
   t.hasStrict(problemsOf({ parts: well, cuts: [], slowMs: { 'a>b': 5 }, objects: 'No answer.' }), [
     { text: 'a and b are slow to reach each other' },
-    { text: 'nodes and workloads cannot be judged', detail: 'No answer.' }
+    { text: 'nodes and workloads cannot be checked', detail: 'No answer.' }
   ])
 })
 
@@ -89,7 +89,7 @@ const ofObjects: [what: string, objects: TracedObject[], says: string[]][] = [
   ['the last night failed', [cronJob, job('1', 'Complete'), job('2', 'Failed')], ['CronJob default/nightly: Job 2: failed']],
   ['the one before', [cronJob, job('1', 'Failed'), job('2', 'Complete')], []],
   ['pressure', [{ ...node, status: is('Ready', 'DiskPressure', 'IsVoter') }], ['Node w: DiskPressure']],
-  ['silence', [{ ...node, status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }], ['Node w: is not heard of']],
+  ['silence', [{ ...node, status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }], ['Node w: stopped reporting']],
   ['a cordon', [{ ...node, spec: { unschedulable: true } }], []]
 ]
 
