@@ -31,6 +31,7 @@ First steps:
   kabuki dashboard           watch it in your browser`
   )
 
+program.commandsGroup('Run a cluster:')
 defineUp(program.command('up').description('start a cluster and run it until Ctrl-C'))
 
 program
@@ -58,6 +59,50 @@ program
   .action(async options => (await import('./commands/dashboard.js')).dashboard(options))
 
 program
+  .command('kubectl')
+  .description('run your kubectl against the cluster; put --data-dir before kubectl’s arguments')
+  .addOption(dataDir())
+  .argument('[arguments...]', 'passed to kubectl unchanged')
+  .allowUnknownOption()
+  .passThroughOptions()
+  .helpOption(false)
+  .action(async (args, options) => (await import('./commands/kubectl.js')).kubectl(args, options))
+
+const node = program.command('node').description('add or remove nodes, or join real machines')
+if (isCalled('node')) (await import('./commands/node/definition.js')).define(node)
+
+const image = program.command('image').description('add, load, list and remove container images')
+if (isCalled('image')) (await import('./commands/image/definition.js')).define(image)
+
+const controller = program.command('controller').description('add your own controller to the cluster, or remove it')
+if (isCalled('controller')) (await import('./commands/controller/definition.js')).define(controller)
+
+defineStore(program.command('store').description('manage the store’s members, and back it up or restore it'))
+
+const member = program.command('member').description('manage kabuki processes that share one cluster on a real etcd')
+if (isCalled('member')) (await import('./commands/member/definition.js')).define(member)
+
+program.commandsGroup('Break it:')
+const chaos = program.command('chaos').description('inject and heal faults in components, machines, links or pods')
+if (isCalled('chaos')) await (await import('./commands/chaos/definition.js')).define(chaos)
+
+const time = program.command('clock').description('advance the cluster’s clock or change its speed')
+time
+  .command('advance')
+  .argument('<duration>', 'such as 5m or 13d; above 1h the clock moves in larger steps', duration(advanceMsMax))
+  .description('advance the cluster’s clock, running every timer that comes due')
+  .addOption(dataDir())
+  .addOption(output())
+  .action(async (advanceMs, options) => (await import('./commands/clock.js')).advanceClock(advanceMs, options))
+time
+  .command('scale')
+  .argument('<factor>', 'above 0 and up to 60; 1 is real time', scale)
+  .description('make the cluster’s clock run faster or slower')
+  .addOption(dataDir())
+  .addOption(output())
+  .action(async (factor, options) => (await import('./commands/clock.js')).clock({ scale: factor }, options))
+
+program
   .command('trace')
   .description('save a cluster’s recent history for the playground')
   .command('save')
@@ -68,40 +113,17 @@ program
   .addOption(output())
   .action(async (file, options) => (await import('./commands/trace.js')).saveTrace(file, options))
 
-defineStore(program.command('store').description('manage the store’s members, and back it up or restore it'))
-
-const node = program.command('node').description('add or remove nodes, or join real machines')
-if (isCalled('node')) (await import('./commands/node/definition.js')).define(node)
-
-const member = program.command('member').description('manage kabuki processes that share one cluster on a real etcd')
-if (isCalled('member')) (await import('./commands/member/definition.js')).define(member)
-
-const image = program.command('image').description('add, load, list and remove container images')
-if (isCalled('image')) (await import('./commands/image/definition.js')).define(image)
-
-const controller = program.command('controller').description('add your own controller to the cluster, or remove it')
-if (isCalled('controller')) (await import('./commands/controller/definition.js')).define(controller)
-
-program
-  .command('demo')
-  .description('take a short tour with a temporary cluster')
-  .action(async () => (await import('./commands/demo.js')).demo())
-
-program
-  .command('kubectl')
-  .description('run your kubectl against the cluster; put --data-dir before kubectl’s arguments')
-  .addOption(dataDir())
-  .argument('[arguments...]', 'passed to kubectl unchanged')
-  .allowUnknownOption()
-  .passThroughOptions()
-  .helpOption(false)
-  .action(async (args, options) => (await import('./commands/kubectl.js')).kubectl(args, options))
-
-const chaos = program.command('chaos').description('inject and heal faults in components, machines, links or pods')
-if (isCalled('chaos')) await (await import('./commands/chaos/definition.js')).define(chaos)
-
+program.commandsGroup('Test your software:')
 const explore = program.command('explore').description('find bugs in an unmodified operator with API faults')
 if (isCalled('explore')) (await import('./commands/explore/definition.js')).define(explore)
+
+program
+  .command('envtest')
+  .description('provide a control plane for envtest suites: KUBEBUILDER_ASSETS=$(npx kabuki envtest) go test ./...')
+  .addOption(kubernetesVersion())
+  .option('--plain', 'match envtest exactly: no garbage collection, namespace deletion or other controllers')
+  .option('--tar <file>', 'write an archive for `setup-envtest sideload` instead; - writes to standard output', filePath)
+  .action(async options => (await import('./commands/envtest.js')).envtest(options))
 
 const sim = program.command('sim').description('check workloads or your own actors in a deterministic simulation with faults')
 if (isCalled('sim')) (await import('./commands/sim/definition.js')).define(sim)
@@ -121,6 +143,21 @@ program
   .action(async (file, options) => (await import('./commands/run.js')).run(file, options))
 
 program
+  .command('check')
+  .description('check a recorded history; exit codes: 0 passed, 1 violated, 2 unreadable history, 3 undecided')
+  .argument('<file>', 'a history in JSON Lines (docs/reference/checking.md); - reads standard input', filePath)
+  .option('--html <file>', 'write an HTML page that shows the history and its violations', filePath)
+  .option('--trace <file>', 'write the history as a trace for `kabuki playground`; a .gz file is compressed', filePath)
+  .addOption(output())
+  .action(async (file, options) => (await import('./commands/check.js')).check(file, options))
+
+program.commandsGroup('Learn:')
+program
+  .command('demo')
+  .description('take a short tour with a temporary cluster')
+  .action(async () => (await import('./commands/demo.js')).demo())
+
+program
   .command('playground')
   .description('simulate a cluster or your own actors in a browser, with slow motion and rewind')
   .argument(
@@ -137,23 +174,6 @@ program
   .action(async (shown, link, options) => (await import('./commands/playground/playground.js')).playground(shown, link, options))
 
 program
-  .command('envtest')
-  .description('provide a control plane for envtest suites: KUBEBUILDER_ASSETS=$(npx kabuki envtest) go test ./...')
-  .addOption(kubernetesVersion())
-  .option('--plain', 'match envtest exactly: no garbage collection, namespace deletion or other controllers')
-  .option('--tar <file>', 'write an archive for `setup-envtest sideload` instead; - writes to standard output', filePath)
-  .action(async options => (await import('./commands/envtest.js')).envtest(options))
-
-program
-  .command('check')
-  .description('check a recorded history; exit codes: 0 passed, 1 violated, 2 unreadable history, 3 undecided')
-  .argument('<file>', 'a history in JSON Lines (docs/reference/checking.md); - reads standard input', filePath)
-  .option('--html <file>', 'write an HTML page that shows the history and its violations', filePath)
-  .option('--trace <file>', 'write the history as a trace for `kabuki playground`; a .gz file is compressed', filePath)
-  .addOption(output())
-  .action(async (file, options) => (await import('./commands/check.js')).check(file, options))
-
-program
   .command('route')
   .description('explain how connections to a service are routed')
   .argument('<service>', 'a name or address with an optional port, such as web, web.shop, 127.9.0.10 or web:80')
@@ -161,21 +181,7 @@ program
   .addOption(output())
   .action(async (target, options) => (await import('./commands/route.js')).route(target, options))
 
-const time = program.command('clock').description('advance the cluster’s clock or change its speed')
-time
-  .command('advance')
-  .argument('<duration>', 'such as 5m or 13d; above 1h the clock moves in larger steps', duration(advanceMsMax))
-  .description('advance the cluster’s clock, running every timer that comes due')
-  .addOption(dataDir())
-  .addOption(output())
-  .action(async (advanceMs, options) => (await import('./commands/clock.js')).advanceClock(advanceMs, options))
-time
-  .command('scale')
-  .argument('<factor>', 'above 0 and up to 60; 1 is real time', scale)
-  .description('make the cluster’s clock run faster or slower')
-  .addOption(dataDir())
-  .addOption(output())
-  .action(async (factor, options) => (await import('./commands/clock.js')).clock({ scale: factor }, options))
+program.helpCommand('help [command]', 'show the help for a command')
 
 const needNoCluster = ['sim', 'check', 'playground', 'run']
 program.hook('preSubcommand', (_, command) => {
