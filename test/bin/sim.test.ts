@@ -1,8 +1,12 @@
 // `kabuki sim` as a user calls it.
 
 import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { withJunit } from '../../bin/commands/sim/junit.js'
+import { commandOf } from '../../lib/proof/workloads/index.js'
 import { fileOf, register } from '../system/systems.js'
 
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
@@ -63,4 +67,45 @@ t.test('options of workloads, and faults that need Kubernetes, are refused for a
   const file = fileOf(register({ saves: true, faults: [] }))
   t.match(sim(file, '--clients', '2'), { status: 1, stderr: /--clients only applies to built-in workloads/ })
   t.match(sim(file, '--faults', 'cut,shutdown'), { status: 1, stderr: /shutdown needs Kubernetes\. Use a list of kill, pause/ })
+})
+
+t.test('--junit reports a failing seed as a failure, with a command that repeats it', async t => {
+  const report = join(t.testdir(), 'report.xml')
+  const file = fileOf(register({ saves: false, faults: ['kill'] }))
+  t.equal(sim(file, '--seeds', '6', '--jobs', '1', '--junit', report).status, 1)
+  const xml = readFileSync(report, 'utf8')
+  t.match(xml, /<testsuites tests="6" failures="[1-6]" errors="0"/)
+  const failure = /name="seed (\d+)"><failure message="reads and writes are linearizable">repeat it: kabuki sim (.*?)&#10;shrunk: /
+  const [, seed, repeat] = failure.exec(xml)
+  t.equal(repeat, `${file} --seed ${seed}`)
+  t.match(sim(...repeat.split(' '), '--shrink', '0'), { status: 1, stdout: /violated at .*: reads and writes are linearizable/ })
+})
+
+t.test('--junit reports a workload’s seeds, replaces a stale report after bad input, and never overwrites a source file', async t => {
+  const report = join(t.testdir(), 'report.xml')
+  t.equal(sim('--workload', 'kv', '--seeds', '2', '--for', '1s', '--jobs', '1', '--junit', report).status, 0)
+  t.match(readFileSync(report, 'utf8'), /tests="2" failures="0" errors="0".*<testcase classname="kv" name="seed 2"><\/testcase>/s)
+  t.match(sim('--workload', 'kv', '--faults', 'help', '--junit', report), { status: 1, stderr: /kill, 'kill --power', pause/ })
+  t.match(readFileSync(report, 'utf8'), /tests="1" failures="0" errors="1".*<error message="[^"]*help/s)
+  const file = fileOf('export default 1')
+  t.match(sim('--junit', file), { status: 1, stderr: /something other than XML/ })
+  t.equal(readFileSync(file, 'utf8'), 'export default 1')
+})
+
+t.test('--junit tells violations, undecided and crashed seeds, low coverage and an early stop apart', async t => {
+  const report = join(t.testdir(), 'report.xml')
+  const passed = { violations: [], unknown: undefined, virtualMs: 0, traceHash: '' }
+  const results = [
+    { ...passed, seed: 1, violations: [{ guarantee: 'a < b', excerpt: 'it was not' }] },
+    { ...passed, seed: 2, unknown: 'too large' }
+  ]
+  const lot = { workload: 'kv', seeds: [1, 2, 3, 4], twice: 1, options: { clients: 2 } }
+  const lots = [{ lot, results, crashed: [{ seed: 3, error: 'boom' }], rare: ['election'] }]
+  await withJunit(report, async () => ({ found: { lots, virtualMs: 0, processorMs: 0, tookMs: 0 }, told: [], commandOf }))
+  const xml = readFileSync(report, 'utf8')
+  t.match(xml, '<failure message="a &#60; b">repeat it: kabuki sim --workload kv --seed 1 --clients 2 --twice 1&#10;')
+  t.match(xml, '<error message="undecided: too large">repeat it: kabuki sim --workload kv --seed 2 --clients 2</error>')
+  t.match(xml, '<error message="crashed: boom">repeat it: kabuki sim --workload kv --seed 3')
+  t.match(xml, 'name="coverage of election"><failure')
+  t.match(xml, '<skipped message="1 did not run"/>')
 })

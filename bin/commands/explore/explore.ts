@@ -1,8 +1,9 @@
 // `kabuki explore` finds bugs in an operator by injecting faults. Exit codes: 0 passed, 1 findings, 2 no verdict.
 
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { junitOf, type Report, refusedReport, reportText } from '../../../lib/proof/explore/index.js'
 import { type ExploreOptions, isModule, refusalOf, reportFor } from '../../../lib/testing/explore/index.js'
+import { emptyJunitFile } from '../../format/junit-file.js'
 import { Interruption } from '../../interruption.js'
 import { asStarted, exitWhenWritten, fail, failureText, write, writeError } from '../../output.js'
 import { ExploreProgress } from './progress.js'
@@ -33,7 +34,7 @@ export async function runExploration(operands: readonly string[], flags: Explore
   let junit: string | undefined
   let report: Report
   try {
-    junit = flags.junit && emptied(flags.junit)
+    junit = flags.junit && emptyJunitFile(flags.junit)
     const options = { ...(await optionsOf(operands, flags)), signal }
     report = await reportFor(options, { isListOnly: flags.list === true, replay, onProgress: event => progress.hear(event) })
   } catch (error) {
@@ -55,15 +56,6 @@ function tell(report: Report, output: ExploreFlags['output'], junit: string | un
     fail(error)
     process.exitCode = exitCodes.error
   }
-}
-
-/** A report that cannot be written is found now, and that of an earlier run is not left to be taken for this one's. */
-function emptied(file: string): string {
-  // `--junit steps/a.yaml -- …`, with the report's name forgotten, must not cost the manifest.
-  if (existsSync(file) && statSync(file).isFile() && !/^\s*(<|$)/.test(readFileSync(file, 'utf8')))
-    throw new Error(`${file} holds something other than XML: name another file for --junit`)
-  writeFileSync(file, '')
-  return file
 }
 
 /** Splits the arguments after `explore` into kabuki's and, after `--`, the operator's. */

@@ -3,6 +3,7 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import type { WorkloadName } from '../../../lib/proof/workloads/index.js'
 import { count, duration, filePath, output } from '../../arguments.js'
+import { withJunit } from './junit.js'
 import { type SimOptions, sim, workloadNames, workloadOf } from './sim.js'
 
 const workload = (text: string): WorkloadName | 'all' => {
@@ -35,9 +36,11 @@ export const define = (command: Command): void =>
     .option('--out <directory>', 'where to save the files for failing seeds', filePath, '.')
     .option('--trace <file>', 'write the trace of a single seed for `kabuki playground`; a .gz file is compressed', filePath)
     .option('--record <file>', 'append the results to this Markdown file', filePath)
+    .option('--junit <file>', 'also write the results as JUnit XML, with one test case per seed', filePath)
     .addOption(output())
-    .action(async (file: string | undefined, options: SimOptions) => {
-      if (file === undefined) return sim(options)
-      const { simSystem } = await import('./system.js')
-      return simSystem(file, options, name => command.getOptionValueSource(name) === 'cli')
-    })
+    .action((file: string | undefined, options: SimOptions) =>
+      withJunit(options.junit, async () => {
+        if (file === undefined) return sim(options)
+        return (await import('./system.js')).simSystem(file, options, name => command.getOptionValueSource(name) === 'cli')
+      })
+    )

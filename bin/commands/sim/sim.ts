@@ -30,6 +30,7 @@ import { seedPoolUrl, seedsUrlOf } from '../../../lib/simulation/node/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { write } from '../../output.js'
 import { Progress } from '../../progress.js'
+import type { Outcome } from './junit.js'
 import { record } from './record.js'
 import { summary, type Told } from './summary.js'
 
@@ -49,6 +50,7 @@ export interface SimOptions {
   readonly out: string
   readonly trace?: string
   readonly record?: string
+  readonly junit?: string
   readonly output: 'text' | 'json'
 }
 
@@ -74,7 +76,7 @@ const shares: Readonly<Record<WorkloadName, number>> = {
 export const shrunkMax = 3 // Only this many failing seeds are shrunk; the others are usually similar.
 const moduleOf = (workload: WorkloadName): string => seedsUrlOf(workloads[workload].cast)
 
-export async function sim(options: SimOptions): Promise<void> {
+export async function sim(options: SimOptions): Promise<Outcome> {
   // Fail before a search that may take hours.
   if (options.record !== undefined) accessSync(path.dirname(options.record), constants.W_OK)
   const progress = new Progress()
@@ -93,6 +95,7 @@ export async function sim(options: SimOptions): Promise<void> {
     write(options.output === 'json' ? jsonOf(found, told) : summary(found, told))
     if (options.record !== undefined) record(options.record, found, told, Date.now())
     if (!isSound(found)) process.exitCode = 1
+    return { found, told, commandOf }
   } finally {
     await pool?.close()
   }

@@ -11,6 +11,7 @@ import { compile, importCompiled } from '../../../lib/system/node/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { write } from '../../output.js'
 import { Progress } from '../../progress.js'
+import type { Outcome } from './junit.js'
 import { followed, jsonOf, type SimOptions, shrunkMax } from './sim.js'
 import { commandsOf, type SystemFound, type SystemTold, systemSummary } from './system-summary.js'
 
@@ -27,7 +28,7 @@ const refused = {
   record: 'save the output of -o json instead'
 }
 
-export async function simSystem(file: string, options: SimOptions, isGiven: (option: string) => boolean): Promise<void> {
+export async function simSystem(file: string, options: SimOptions, isGiven: (option: string) => boolean): Promise<Outcome> {
   const lot = lotOf(file, options, isGiven)
   const text = compile(file)
   const system = loadSystem(await importCompiled(text))
@@ -46,6 +47,7 @@ export async function simSystem(file: string, options: SimOptions, isGiven: (opt
     progress.end()
     write(options.output === 'json' ? jsonOf(found, told) : systemSummary(found, told, alone))
     if (!isSound(found)) process.exitCode = 1
+    return { found, told, commandOf: one => commandsOf(one).repeat }
   } finally {
     await pool.close()
   }

@@ -1,0 +1,11 @@
+// Prepares the file that `--junit` names. Emptying it first reveals an unwritable path early, and leaves no stale report behind.
+
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+
+export function emptyJunitFile(file: string): string {
+  // If the user forgets the report's name, the next argument (a manifest or a source file) must not be overwritten.
+  if (existsSync(file) && statSync(file).isFile() && !/^\s*(<|$)/.test(readFileSync(file, 'utf8')))
+    throw new Error(`${file} contains something other than XML: choose another file for --junit`)
+  writeFileSync(file, '')
+  return file
+}
