@@ -58,16 +58,14 @@ export const filePath = (text: string): string => {
 export const httpUrl = (text: string): string => {
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:') throw new InvalidArgumentError('a URL that begins with http:// or https://')
-  if (url.username !== '' || url.password !== '')
-    throw new InvalidArgumentError('a URL without credentials; send an Authorization header instead')
+  if (url.username !== '' || url.password !== '') throw new InvalidArgumentError('a URL without a user; use an Authorization header')
   return url.href
 }
 
 /** Parses `a:1,b:2`, as upstream's kubelet does. */
 export const httpHeaders = (text: string, before: readonly string[] = []): readonly string[] => {
   const lines = text.split(',')
-  if (!lines.every(line => /^ *[\w!#$%&'*+.^`|~-]+ *:[ -~]*$/.test(line)))
-    throw new InvalidArgumentError('comma-separated name:value pairs')
+  if (!lines.every(line => /^ *[\w!#$%&'*+.^`|~-]+ *:[ -~]*$/.test(line))) throw new InvalidArgumentError('a list of name:value pairs')
   return [...before, ...lines]
 }
 
@@ -83,21 +81,16 @@ export const serviceRange = (text: string): string => {
   return text
 }
 
-/** A machine's name stands for the store member on it. */
 export const memberAddress = (name: string): string => (name.includes('/') ? name : `${name}/store`)
 export const memberAddresses = (text: string): readonly string[] => text.split(',').map(memberAddress)
 export const newMembers = (text: string): readonly string[] | number => (/^\d+$/.test(text) ? count(0, 7)(text) : memberAddresses(text))
 
-// Options that many commands have ---------------------------------------------------------------------
-
 export const dataDir = (): Option =>
   new Option('--data-dir <directory>', 'the cluster’s data directory').argParser(filePath).default(dataDirDefault)
-/** A duration option whose default appears in the help as `5m`, not in milliseconds. */
 export const length = (flags: string, description: string, defaultMs: number): Option =>
   new Option(flags, description).argParser(duration()).default(defaultMs, formatDuration(defaultMs))
 export const output = (): Option => new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text')
 
-/** How each proxy mode picks an endpoint. */
 export const proxyModes: Readonly<Record<ProxyMode, string>> = {
   userspace: 'round robin; tries the next endpoint if one does not respond',
   iptables: 'a random endpoint; the connection fails if it is down',

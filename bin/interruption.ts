@@ -12,7 +12,6 @@ export class Interruption {
     for (const name of signals) process.on(name, () => this.#interrupted(128 + constants.signals[name]))
   }
 
-  /** Aborted by the first signal. */
   get signal(): AbortSignal {
     return this.#asked.signal
   }

@@ -121,7 +121,7 @@ program
   .command('envtest')
   .description('provide a control plane for envtest suites: KUBEBUILDER_ASSETS=$(npx kabuki envtest) go test ./...')
   .addOption(kubernetesVersion())
-  .option('--plain', 'match envtest exactly: no garbage collection, namespace deletion or other controllers')
+  .option('--plain', 'like the real envtest, run no garbage collection, namespace deletion or other controllers')
   .option('--tar <file>', 'write an archive for `setup-envtest sideload` instead; - writes to standard output', filePath)
   .action(async options => (await import('./commands/envtest.js')).envtest(options))
 
@@ -162,7 +162,7 @@ program
   .description('simulate a cluster or your own actors in a browser, with slow motion and rewind')
   .argument(
     '[shown]',
-    'a link to a run (the part from # is enough), a trace from `trace save` or `--trace`, or a .ts or .js file that exports a kabuki/actors system',
+    'a link to a run (the part from # is enough), a trace file, or a .ts or .js file with a kabuki/actors system',
     filePath
   )
   .argument('[link]', 'after a system’s file: a link to one of its runs, as printed by `kabuki sim`')

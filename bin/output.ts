@@ -11,7 +11,6 @@ const unread = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO: the terminal is 
 export const write = (text: string): void => void process.stdout.write(printable(text))
 export const writeError = (text: string, written?: () => void): void => void process.stderr.write(printable(text), written)
 
-/** Exits once all output is flushed. */
 export const exitWhenWritten = (): void => void process.stdout.write('', () => writeError('', () => process.exit()))
 
 /** Call this once, before anything is printed. */
@@ -34,7 +33,6 @@ export function fail(error: unknown, told?: () => void): void {
   writeError(`${process.stderr.isTTY ? folded(text, process.stderr.columns || widthDefault) : text}\n`, told)
 }
 
-/** Rewords commander's message about an invalid value. */
 export const usageFault = (text: string): string =>
   text.replace(/ is invalid( for argument '[^']*')?\. (?=[a-z])/, ' is invalid$1: expected ')
 

@@ -25,3 +25,9 @@ export async function call<R>({ dataDir }: CommandOptions, method: string, param
 
 export const print = (options: CommandOptions, data: unknown, text: string): void =>
   write(options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${asStarted(located(text, options.dataDir))}\n`)
+
+export const isRunning = (dataDir: string, timeoutMs: number): Promise<boolean> =>
+  callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, timeoutMs).then(
+    () => true,
+    error => !(error instanceof NotRunning)
+  )

@@ -2,9 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FaultRecord } from '../../lib/faults/index.js'
-import { callControl, controlSocketPath, NotRunning } from '../../lib/io/control/node/index.js'
 import { printableLine } from '../../lib/runtime/std/index.js'
-import { type CommandOptions, call, print } from './call.js'
+import { type CommandOptions, call, isRunning, print } from './call.js'
 
 const endTimeoutMs = 30_000
 const lookEveryMs = 20
@@ -13,7 +12,7 @@ export async function down(options: CommandOptions): Promise<void> {
   // A cluster of an earlier release names no faults.
   const { pid, faults = [] } = await call<{ pid: number; faults?: readonly FaultRecord[] }>(options, 'down', {})
   const untilMs = performance.now() + endTimeoutMs
-  while (await answers(options)) {
+  while (await isRunning(options.dataDir, 1_000)) {
     if (performance.now() > untilMs) throw new Error(`the cluster (pid ${pid}) did not stop in ${endTimeoutMs / 1000} s`)
     await sleep(lookEveryMs)
   }
@@ -25,9 +24,3 @@ function discardedLines(faults: readonly FaultRecord[]): string[] {
   const heading = `discarded ${faults.length === 1 ? '1 fault' : `${faults.length} faults`}; faults do not survive a restart:`
   return [heading, ...faults.map(({ id, text }) => `  ${printableLine(`${id}: ${text}`)}`)]
 }
-
-const answers = ({ dataDir }: CommandOptions): Promise<boolean> =>
-  callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, 1_000).then(
-    () => true,
-    error => !(error instanceof NotRunning)
-  )

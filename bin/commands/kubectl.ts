@@ -3,12 +3,10 @@
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import { kabukiCommand } from '../../lib/cluster/index.js'
-import { callControl, controlSocketPath, NotRunning } from '../../lib/io/control/node/index.js'
 import { runGuest } from '../guest.js'
-import { notRunning } from './call.js'
+import { isRunning, notRunning } from './call.js'
 
 const pingTimeoutMs = 2_000
-/** Subcommands that need no cluster. */
 const local = ['completion', 'config', 'help', 'kustomize', 'options', 'plugin']
 const elsewhere = /^(-h|--help|--client(=true)?|--kubeconfig(=.*)?|-s|--server(=.*)?)$/
 
@@ -17,7 +15,7 @@ export async function kubectl(args: readonly string[], { dataDir }: { readonly d
   if (needsCluster(args) && !existsSync(kubeconfig))
     throw new Error(`${kubeconfig} does not exist: \`${kabukiCommand('up', dataDir)}\` starts a cluster and writes it`)
   // Otherwise kubectl would report a connection error, or reach whatever uses the port now.
-  if (needsCluster(args) && !(await isRunning(dataDir))) throw new Error(notRunning(dataDir))
+  if (needsCluster(args) && !(await isRunning(dataDir, pingTimeoutMs))) throw new Error(notRunning(dataDir))
   process.exitCode = await runGuest('kubectl', args, kubeconfig).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error
     throw new Error(
@@ -34,9 +32,3 @@ function needsCluster(args: readonly string[]): boolean {
   const verb = own.find(arg => !arg.startsWith('-'))
   return verb !== undefined && !local.includes(verb) && !own.some(arg => elsewhere.test(arg))
 }
-
-const isRunning = (dataDir: string): Promise<boolean> =>
-  callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, pingTimeoutMs).then(
-    () => true,
-    error => !(error instanceof NotRunning)
-  )

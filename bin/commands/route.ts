@@ -26,9 +26,7 @@ function textOf(target: string, { proxies, silent }: Route): string {
   // Most nodes agree. Differences are listed by node.
   const views = new Map<string, string[]>()
   for (const { node, rules } of known) {
-    const text = rules
-      .map(({ name, endpoints }) => `  ${name} -> ${endpoints.map(at).join(', ') || 'no endpoints: connections are refused'}`)
-      .join('\n')
+    const text = rules.map(({ name, endpoints }) => `  ${name} -> ${endpoints.map(at).join(', ') || 'no endpoints'}`).join('\n')
     views.set(text, [...(views.get(text) ?? []), node])
   }
   for (const [text, nodes] of views) lines.push(...(views.size > 1 ? [`seen from ${nodes.join(', ')}`] : []), text)

@@ -24,11 +24,9 @@ export async function saveTrace(file: string, options: TraceOptions): Promise<vo
   print(options, saved, `saved ${messages} messages and ${objects} object states, ${saved.bytes} bytes, ${file}`)
 }
 
-/** Returns the number of records of each kind. */
 export async function downloadTrace(page: string, file: string, forMs: number, signal?: AbortSignal): Promise<Record<string, number>> {
   const answer = await fetch(new URL(`trace?for=${forMs}`, page), { signal: signal ?? null })
-  if (!answer.ok || answer.body === null)
-    throw new Error((await answer.text()).trim() || `the cluster responded with status ${answer.status}`)
+  if (!answer.ok || answer.body === null) throw new Error((await answer.text()).trim() || `HTTP status ${answer.status}`)
   const temporary = `${file}.part`
   const counts: Record<string, number> = {}
   const reader = new TraceReader()

@@ -77,7 +77,6 @@ const controllersDefault = [
   'serviceaccount-token-controller',
   'clusterrole-aggregation-controller'
 ]
-/** Off by default, as in upstream. */
 const pluginsOptional = ['OwnerReferencesPermissionEnforcement']
 /** Off by default in upstream, and not implemented here. All other plugins are on or have no effect. */
 const pluginsAbsent = new Set([

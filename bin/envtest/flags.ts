@@ -7,9 +7,7 @@ export type FlagForm = 'text' | 'switch' | 'idle' | 'idle switch'
 export type FlagForms = Readonly<Record<string, FlagForm>>
 
 export interface Flags {
-  /** Every value of each flag, in order. */
   readonly values: ReadonlyMap<string, readonly string[]>
-  /** The given flags that have no effect. */
   readonly idle: readonly string[]
 }
 
@@ -32,7 +30,6 @@ export function parseFlags(forms: FlagForms, words: readonly string[]): Flags {
 
 export const last = ({ values }: Flags, name: string): string | undefined => values.get(name)?.at(-1)
 
-/** Returns all values of a repeatable or comma-separated flag. */
 export const listed = ({ values }: Flags, name: string): readonly string[] =>
   (values.get(name) ?? []).flatMap(value => value.split(',')).filter(value => value !== '')
 

@@ -11,7 +11,6 @@ const argumentTerm = (argument: Argument): string => {
   return argument.required ? `<${name}>` : `[${name}]`
 }
 
-/** Makes every usage error point to the help of its command. */
 export function pointToHelp(command: Command, called = command.name()): void {
   command.showHelpAfterError(asStarted(`Run \`${called} --help\` for usage.`))
   for (const sub of command.commands) pointToHelp(sub, `${called} ${sub.name()}`)

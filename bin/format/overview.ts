@@ -15,7 +15,6 @@ const indent = '  '
 const mib = 1 << 20
 const movedShownMax = 6 // `--all` shows more.
 
-/** `dataDir` is used in the commands that the output suggests. */
 export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataDirDefault): string {
   const { id, pid, uptimeMs, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale, leaders } = status
   const wrong = wrongLines(status.problems, width - labelWidth, dataDir)
@@ -60,7 +59,6 @@ function faultLines({ faults = [] }: ClusterStatus, width: number): string[] {
   return faults.length <= faultsMax ? lines : [...lines, `and ${faults.length - faultsMax} more: \`kabuki chaos list\``]
 }
 
-/** Each problem starts a new line, and its continuation lines are indented. */
 function wrongLines(problems: readonly Problem[], width: number, dataDir: string): string[] {
   const linesOf = (text: string): string[] =>
     folded(printableLine(text), width - indent.length)
@@ -131,7 +129,6 @@ function join(row: Row, name: string, load: Load | undefined): void {
 
 const amount = ({ of, min, max }: Load): string => (min === max ? counted(max, of) : `${min} to ${max} ${of}s`)
 
-/** Controllers and containers are counted, not listed. */
 function runsOn(actors: readonly ActorLine[]): Runs {
   const running = actors.filter(({ state }) => state === 'running' || state === 'paused')
   const count = (name: string): number => running.filter(({ actor }) => actor === name).length

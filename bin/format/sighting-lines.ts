@@ -12,7 +12,6 @@ const ofFaults = 'fault'
 export class SightingLines {
   readonly #say: (line: string) => void
   readonly #width: number
-  /** The last state that each running actor showed. */
   readonly #shown = new Map<string, string>()
   readonly #started = new Set<string>()
   #second = 0

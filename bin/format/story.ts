@@ -47,7 +47,6 @@ export function milestoneLines({ isHarm, mayElect, mayBeNoticed, fromUs, untilUs
 
 export const lagLine = (lagMs: number): string => `this report is ${duration(Math.round(lagMs / 1000) * 1e6)} behind the cluster`
 
-/** `inForce` holds the ids of the active faults. */
 export function verdictLines({ fromUs, untilUs, wellUs, problems, earlierProblems }: FaultAccount, inForce: readonly string[]): string[] {
   const before = earlierProblems.length === 0 ? [] : ['problems that began before the fault:', ...problemLines(earlierProblems)]
   if (wellUs !== undefined)
@@ -62,7 +61,6 @@ function problemLines(problems: readonly Problem[]): string[] {
   return more > 0 ? [...shown, `  and ${more} more: \`kabuki status\` lists them`] : shown
 }
 
-/** Milestones that did not happen are null. */
 export function storyJson(account: FaultAccount): object {
   const { fromUs, untilUs, noticedUs, leader, write, wellUs, sentences, problems, earlierProblems } = account
   const afterMs = (us: number | undefined): number | null => (us === undefined ? null : (us - fromUs) / 1000)

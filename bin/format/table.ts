@@ -1,6 +1,5 @@
 // Formats rows of text in aligned columns, three spaces apart, as kubectl does.
 
-/** Each column is as wide as its widest cell; nothing is truncated. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [head, ...rows]
   const widths = head.map((_, column) => Math.max(...all.map(row => (row[column] ?? '').length)))

@@ -8,29 +8,23 @@ export interface SettingFlag {
   readonly isRare?: true
 }
 
+const rare = (value: string, about: string): SettingFlag => ({ value, about, isRare: true })
+
 const eventsTo = (name: 'log' | 'webhook'): Readonly<Record<string, SettingFlag>> => ({
   [`audit-${name}-mode`]: {
     value: 'mode',
     about: 'batch (requests do not wait), blocking (they wait), or blocking-strict (they fail if auditing fails); default: batch'
   },
-  [`audit-${name}-version`]: { value: 'version', about: 'the API version of the events; default: audit.k8s.io/v1', isRare: true },
-  [`audit-${name}-batch-buffer-size`]: { value: 'n', about: 'maximum number of buffered events; default: 10000', isRare: true },
-  [`audit-${name}-batch-max-size`]: {
-    value: 'n',
-    about: 'maximum number of events in a batch; default: log all, webhook 400',
-    isRare: true
-  },
-  [`audit-${name}-batch-max-wait`]: {
-    value: 'duration',
-    about: 'how long to wait for a batch to fill; default: log 0s, webhook 30s',
-    isRare: true
-  },
+  [`audit-${name}-version`]: rare('version', 'the API version of the events; default: audit.k8s.io/v1'),
+  [`audit-${name}-batch-buffer-size`]: rare('n', 'maximum number of buffered events; default: 10000'),
+  [`audit-${name}-batch-max-size`]: rare('n', 'maximum number of events in a batch; default: log all, webhook 400'),
+  [`audit-${name}-batch-max-wait`]: rare('duration', 'how long to wait for a batch to fill; default: log 0s, webhook 30s'),
   [`audit-${name}-batch-throttle-enable`]: { about: 'limit the rate of batches; default: log off, webhook on', isRare: true },
-  [`audit-${name}-batch-throttle-qps`]: { value: 'n', about: 'maximum batches per second; default: 10', isRare: true },
-  [`audit-${name}-batch-throttle-burst`]: { value: 'n', about: 'maximum burst of batches; default: 15', isRare: true },
+  [`audit-${name}-batch-throttle-qps`]: rare('n', 'maximum batches per second; default: 10'),
+  [`audit-${name}-batch-throttle-burst`]: rare('n', 'maximum burst of batches; default: 15'),
   [`audit-${name}-truncate-enabled`]: { about: 'omit the request and response bodies if an event is too large', isRare: true },
-  [`audit-${name}-truncate-max-batch-size`]: { value: 'bytes', about: 'maximum batch size; default: 10 MiB', isRare: true },
-  [`audit-${name}-truncate-max-event-size`]: { value: 'bytes', about: 'maximum event size; default: 100 KiB', isRare: true }
+  [`audit-${name}-truncate-max-batch-size`]: rare('bytes', 'maximum batch size; default: 10 MiB'),
+  [`audit-${name}-truncate-max-event-size`]: rare('bytes', 'maximum event size; default: 100 KiB')
 })
 
 export const auditFlags: Readonly<Record<string, SettingFlag>> = {
@@ -43,7 +37,7 @@ export const auditFlags: Readonly<Record<string, SettingFlag>> = {
   'audit-log-compress': { about: 'compress rotated files with gzip' },
   ...eventsTo('log'),
   'audit-webhook-config-file': { value: 'file', about: 'a kubeconfig for a webhook that receives the audit events' },
-  'audit-webhook-initial-backoff': { value: 'duration', about: 'delay before the first retry; default: 10s', isRare: true },
+  'audit-webhook-initial-backoff': rare('duration', 'delay before the first retry; default: 10s'),
   ...eventsTo('webhook')
 }
 
@@ -56,52 +50,33 @@ export const authenticationFlags: Readonly<Record<string, SettingFlag>> = {
   'enable-bootstrap-token-auth': { about: 'accept bootstrap tokens from Secrets in kube-system, which joining nodes use' },
   'anonymous-auth': { value: 'true|false', about: 'whether to allow anonymous requests; default: true' },
   'authentication-config': { value: 'file', about: 'an AuthenticationConfiguration with token issuers and claim mappings' },
-  'authentication-token-webhook-config-file': {
-    value: 'file',
-    about: 'a kubeconfig for a webhook that authenticates tokens'
-  },
-  'authentication-token-webhook-cache-ttl': {
-    value: 'duration',
-    about: 'how long to cache the webhook’s responses; default: 2m',
-    isRare: true
-  },
-  'authentication-token-webhook-version': { value: 'version', about: 'the TokenReview API version; default: v1beta1', isRare: true },
+  'authentication-token-webhook-config-file': { value: 'file', about: 'a kubeconfig for a webhook that authenticates tokens' },
+  'authentication-token-webhook-cache-ttl': rare('duration', 'how long to cache the webhook’s responses; default: 2m'),
+  'authentication-token-webhook-version': rare('version', 'the TokenReview API version; default: v1beta1'),
   'oidc-issuer-url': { value: 'url', about: 'accept tokens from this OpenID Connect provider' },
   'oidc-client-id': { value: 'id', about: 'the client ID that tokens must be issued for' },
-  'oidc-username-claim': { value: 'claim', about: 'the claim that holds the user name; default: sub', isRare: true },
-  'oidc-username-prefix': {
-    value: 'prefix',
-    about: 'a prefix for user names, or - for none; default: ISSUER#, none for email',
-    isRare: true
-  },
-  'oidc-groups-claim': { value: 'claim', about: 'the claim that holds the user’s groups', isRare: true },
-  'oidc-groups-prefix': { value: 'prefix', about: 'a prefix for group names', isRare: true },
-  'oidc-required-claim': { value: 'key=value', about: 'a claim that every token must have', isRare: true },
-  'oidc-signing-algs': { value: 'names', about: 'the accepted signing algorithms; default: RS256', isRare: true },
-  'oidc-ca-file': { value: 'file', about: 'the CA that signed the provider’s certificate', isRare: true },
+  'oidc-username-claim': rare('claim', 'the claim that holds the user name; default: sub'),
+  'oidc-username-prefix': rare('prefix', 'a prefix for user names, or - for none; default: ISSUER#, none for email'),
+  'oidc-groups-claim': rare('claim', 'the claim that holds the user’s groups'),
+  'oidc-groups-prefix': rare('prefix', 'a prefix for group names'),
+  'oidc-required-claim': rare('key=value', 'a claim that every token must have'),
+  'oidc-signing-algs': rare('names', 'the accepted signing algorithms; default: RS256'),
+  'oidc-ca-file': rare('file', 'the CA that signed the provider’s certificate'),
   'requestheader-client-ca-file': { value: 'file', about: 'the CA for the client certificates of authenticating proxies' },
-  'requestheader-allowed-names': { value: 'names', about: 'the common names allowed in a proxy’s certificate', isRare: true },
-  'requestheader-username-headers': { value: 'names', about: 'the headers that hold the user name', isRare: true },
-  'requestheader-uid-headers': { value: 'names', about: 'the headers that hold the user’s UID', isRare: true },
-  'requestheader-group-headers': { value: 'names', about: 'the headers that hold the user’s groups', isRare: true },
-  'requestheader-extra-headers-prefix': { value: 'names', about: 'the prefixes of headers that hold extra user information', isRare: true }
+  'requestheader-allowed-names': rare('names', 'the common names allowed in a proxy’s certificate'),
+  'requestheader-username-headers': rare('names', 'the headers that hold the user name'),
+  'requestheader-uid-headers': rare('names', 'the headers that hold the user’s UID'),
+  'requestheader-group-headers': rare('names', 'the headers that hold the user’s groups'),
+  'requestheader-extra-headers-prefix': rare('names', 'the prefixes of headers that hold extra user information')
 }
 
 export const authorizationFlags: Readonly<Record<string, SettingFlag>> = {
   'authorization-config': { value: 'file', about: 'an AuthorizationConfiguration that lists the authorizers in order' },
   'authorization-mode': { value: 'modes', about: 'comma-separated authorizers: RBAC, Node, Webhook, AlwaysAllow, AlwaysDeny' },
   'authorization-webhook-config-file': { value: 'file', about: 'a kubeconfig for the Webhook authorizer’s server' },
-  'authorization-webhook-version': { value: 'version', about: 'the SubjectAccessReview API version; default: v1beta1', isRare: true },
-  'authorization-webhook-cache-authorized-ttl': {
-    value: 'duration',
-    about: 'how long to cache an allowed response; default: 5m',
-    isRare: true
-  },
-  'authorization-webhook-cache-unauthorized-ttl': {
-    value: 'duration',
-    about: 'how long to cache a denied response; default: 30s',
-    isRare: true
-  }
+  'authorization-webhook-version': rare('version', 'the SubjectAccessReview API version; default: v1beta1'),
+  'authorization-webhook-cache-authorized-ttl': rare('duration', 'how long to cache an allowed response; default: 5m'),
+  'authorization-webhook-cache-unauthorized-ttl': rare('duration', 'how long to cache a denied response; default: 30s')
 }
 
 export const settingFlags: Readonly<Record<string, SettingFlag>> = {

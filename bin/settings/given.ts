@@ -42,7 +42,6 @@ export class Given {
     return ms
   }
 
-  /** Accepts comma-separated values and repeated flags. */
   list(name: string): readonly string[] {
     return (this.#values[name] ?? []).flatMap(value => value.split(',')).filter(value => value !== '')
   }

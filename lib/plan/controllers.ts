@@ -4,7 +4,6 @@ import type { Resource } from '../kubernetes/client/index.js'
 
 export interface AddedController {
   readonly name: string
-  /** The URL of its compiled module. */
   readonly url: string
   /** The resource that it reconciles, followed by the resources that it owns. */
   readonly watched: readonly Resource[]

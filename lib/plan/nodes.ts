@@ -4,7 +4,6 @@
 import { memberName, memberOf } from '../kubernetes/names/index.js'
 import type { ClusterShape } from './shape.js'
 
-/** What the kubelet of an added node registers. */
 export interface AddedNode {
   readonly name: string
   readonly labels: Readonly<Record<string, string>>

@@ -32,7 +32,6 @@ export interface ChildSpec {
   readonly actor: string // Its name in the roster.
   readonly args: unknown
   readonly thread: string
-  /** Not started until it is needed. */
   readonly onDemand?: true
 }
 
@@ -107,7 +106,6 @@ const zonesOf = ({ nodes, zones }: ClusterShape): Record<string, string> =>
 
 /** The supervisor of all machines' supervisors. */
 export const clusterSupervisor = refTo('root/cluster')
-/** The spec of one machine's supervisor. */
 export const supervisorSpec = ({ name, children }: MachinePlan): ChildSpec => ({
   address: `root/${name}`,
   actor: 'supervisor',

@@ -7,7 +7,6 @@ import { writeError } from '../../output.js'
 
 const controlTimeoutMs = 60_000 // Advancing the clock can be slow.
 
-/** Returns the running cluster, or starts one with these options. */
 export async function findTarget(dataDir: string, options: ClusterOptions): Promise<Target> {
   const socket = controlSocketPath(dataDir)
   try {
@@ -20,7 +19,6 @@ export async function findTarget(dataDir: string, options: ClusterOptions): Prom
   return startTarget(options)
 }
 
-/** A temporary cluster in this process. */
 export async function startTarget(options: ClusterOptions): Promise<Target> {
   const cluster = await Cluster.start(options)
   await cluster.ready().catch(async error => {

@@ -23,7 +23,7 @@ const catchUpMs = 60_000
 export async function injectAndWait(fault: Fault, options: WaitOptions, inject: () => Promise<Injected>): Promise<void> {
   const { page } = await pageOf(options).catch((error: Error) => {
     throw /has no (page|dashboard)/.test(error.message)
-      ? new Error(`no fault was injected, because --wait needs the dashboard: ${error.message}`)
+      ? new Error(`no fault was injected: --wait needs the dashboard: ${error.message}`)
       : error
   })
   const follower = new Follower(page)
@@ -62,9 +62,7 @@ async function caughtUp(follower: Follower): Promise<void> {
     if (follower.lagMs !== undefined && follower.lagMs <= lagMsMax) return
   if (follower.knownUs !== undefined) return
   const reason = follower.failure === '' ? '' : ` (${follower.failure})`
-  throw new Error(
-    `no fault was injected, because the cluster's state did not load in ${catchUpMs / 1000} s${reason}: try \`kabuki status\``
-  )
+  throw new Error(`no fault was injected: the cluster's state did not load in ${catchUpMs / 1000} s${reason}: try \`kabuki status\``)
 }
 
 async function accountOf(

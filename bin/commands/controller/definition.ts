@@ -7,11 +7,7 @@ export function define(controller: Command): void {
   controller
     .command('add')
     .description('start a controller, replacing any with the same name; it survives cluster restarts')
-    .argument(
-      '<file>',
-      'a TypeScript or JavaScript file that exports a `defineController` from kabuki/actors; it runs as your user',
-      filePath
-    )
+    .argument('<file>', 'a .ts or .js file that exports a `defineController` from kabuki/actors; it runs as your user', filePath)
     .addOption(dataDir())
     .addOption(output())
     .action(async (file, options) => (await import('./controller.js')).add(file, options))

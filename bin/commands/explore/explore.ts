@@ -58,7 +58,6 @@ function tell(report: Report, output: ExploreFlags['output'], junit: string | un
   }
 }
 
-/** Splits the arguments after `explore` into kabuki's and, after `--`, the operator's. */
 function typed(): { readonly own: readonly string[]; readonly operator: readonly string[] } {
   const words = process.argv.slice(process.argv.indexOf('explore', 2) + 1)
   const at = words.includes('--') ? words.indexOf('--') : words.length

@@ -13,16 +13,9 @@ export function defineAdd(image: Command): void {
     .argument('<name>', 'the image name that pods use; the default tag is :latest')
     .argument('<command...>', 'the command line, after --; it runs as your user, once for each container')
     .option('--cwd <directory>', 'the program’s working directory; default: the current directory', filePath)
-    .option(
-      '--env <name=value>',
-      'set an environment variable in every pod; a name alone takes its value from your environment; repeatable',
-      variables
-    )
+    .option('--env <name=value>', 'set a variable in every pod; a name alone copies your own value; repeatable', variables)
     .option('--allow-args', 'append the pod’s args even if the command is not a script')
-    .option(
-      '--trust-pods',
-      'let pods set any command and variable, and run exec on this machine; anyone who can create a pod gets all your permissions'
-    )
+    .option('--trust-pods', 'allow any command, variable and exec; anyone who can create a pod gets all your permissions')
     .addOption(dataDir())
     .addOption(output())
     .action(async (name, command, options) => (await import('./programs.js')).addProgram(name, command, options))

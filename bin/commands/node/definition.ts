@@ -35,11 +35,7 @@ export function define(node: Command): void {
     .command('join-command')
     .description('print the `kubeadm join` command that adds a real machine as a node; requires `up --advertise-address`')
     .addOption(length('--ttl <duration>', 'how long the join token is valid', ttlMsDefault).argParser(duration(timerMsMax, ttlMsMin)))
-    .option(
-      '--image-repository <name>',
-      'the registry that nodes pull kube-proxy from; default: the last one used, or registry.k8s.io',
-      repository
-    )
+    .option('--image-repository <name>', 'the registry for kube-proxy; default: the last one used, or registry.k8s.io', repository)
     .addOption(dataDir())
     .addOption(output())
     .action(async ({ ttl, imageRepository, ...options }) =>

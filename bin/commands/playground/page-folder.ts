@@ -16,11 +16,9 @@ const built = fileURLToPath(new URL(`${import.meta.url.includes('/bundle/') ? '.
 const part = /^part-\w+\.js$/
 const partsUsed = /(?<="\.\/)part-\w+\.js(?=")/g
 const ofPage = ['page.css', 'page.js', 'start.js']
-/** The worker files for each kind of playground. */
 const ofWorkers = { playground: ['world.js', 'sim.js', 'experiment.js', 'schemas.json'], system: ['system.js'] }
 const isOurs = (name: string): boolean => part.test(name) || [...ofPage, ...Object.values(ofWorkers).flat(), compiledName].includes(name)
 const index = 'index.html'
-/** A trace is always served under this name. */
 export const traceName = 'saved.trace'
 
 const types: Readonly<Record<string, string>> = {

@@ -47,7 +47,6 @@ export async function playground(shown: string | undefined, second: string | und
   process.exitCode = 0
 }
 
-/** Accepts `#seed=7&…` or a full URL. */
 const linkIn = (text: string): string | undefined => /^(?:https?:\/\/[^#]*)?#(.*)$/.exec(text)?.[1]
 
 /** The query or fragment to append to the playground's URL. */

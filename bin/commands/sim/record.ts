@@ -53,7 +53,6 @@ function findings({ lots }: Found, told: readonly Told[]): string[] {
   ])
 }
 
-/** Notes if the working tree has uncommitted changes. */
 function commitOf(directory: string): string {
   const git = (...args: string[]): string =>
     execFileSync('git', args, { cwd: directory, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim()

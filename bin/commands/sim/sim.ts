@@ -143,8 +143,6 @@ function closeTrace(trace: TraceFile, { lots }: Found): void {
   trace.close()
 }
 
-// What to run ----------------------------------------------------------------------------------------
-
 function lotsOf(options: SimOptions): Lot[] {
   const { workload, seeds = 1, seed, twice } = options
   const names = workload === 'all' ? (Object.keys(workloads) as WorkloadName[]) : [workload]
@@ -176,8 +174,6 @@ function faultsOf(workload: WorkloadName, text: string): readonly string[] {
   const whyNot = (name: string): string => `the ${workload} workload does not support ${name}`
   return [...new Set(readFaultNames(text, { own: workloads[workload].faults, whyNot }))]
 }
-
-// What fails -----------------------------------------------------------------------------------------
 
 async function tellAll(inPool: () => SeedPool, options: SimOptions, { lots }: Found, progress: Progress): Promise<Told[]> {
   const failing: Failing[] = lots.flatMap(({ lot: { workload, options: own }, results }) =>

@@ -47,7 +47,6 @@ function verdict(found: Found, count: number): string[] {
 
 export const seedsText = (count: number): string => `${count} seed${count === 1 ? '' : 's'}`
 
-/** Suggests the shrunk failure, or else seeds that have not run yet. */
 function nextOf({ lots }: Found, told: readonly Told[]): string {
   if (told[0] !== undefined) return commandOf(told[0].shrunk.case)
   const workload = lots.length === 1 ? lots[0]?.lot.workload : 'all'
@@ -90,7 +89,6 @@ function headOf({ lot, results }: LotFound): string {
   return `${lot.workload}: ${seedsText(results.length)}, ${sum('operations')} operations, ${sum('acknowledged')} writes acknowledged, ${sum('inDoubt')} in doubt`
 }
 
-/** For a few seeds: how often each event and fault occurred. */
 function reached({ lot, results }: LotFound): string[] {
   const { events, faults } = workloads[lot.workload]
   const words = (names: readonly string[], of: (result: SeedAnswer) => Readonly<Record<string, number>>): string[] =>
@@ -102,7 +100,6 @@ function reached({ lot, results }: LotFound): string[] {
   return [listed('exercised  ', done, width), listed('injected   ', befell.length === 0 ? ['nothing'] : befell, width)]
 }
 
-/** Tables of the events that a workload's seeds reached and the faults that they injected. */
 export function exercised(found: LotFound): string[] {
   const { lot, results } = found
   const { events, faults } = workloads[lot.workload]
@@ -128,8 +125,6 @@ const detail = ({ troubles, recoveredMs, traceHash }: SeedAnswer): string[] => [
   listed('faults     ', troubles.length === 0 ? ['none'] : troubles, width),
   `recovered in ${formatDuration(recoveredMs)}; trace ${traceHash}`
 ]
-
-// A failing seed -------------------------------------------------------------------------------------
 
 function toldLines({ original, shrunk, files }: Told): string[] {
   const { answer, runs, isDone } = shrunk

@@ -99,7 +99,6 @@ async function traced(file: string, module: string, lot: Lot<string>): Promise<S
   return found
 }
 
-/** The lowest seed for each violated invariant. */
 function firstOfEach({ lots }: SystemFound): SystemAnswer[] {
   const failing = lots.flatMap(({ results }) => results.filter(result => isFailing(result) && result.failure !== undefined))
   const isFirst = (one: SystemAnswer): boolean => failing.find(({ failure }) => failure?.guarantee === one.failure?.guarantee) === one

@@ -56,7 +56,6 @@ export async function watchStatus(options: CommandOptions): Promise<void> {
   }
 }
 
-/** Returns undefined once the cluster has stopped. */
 async function statusNow({ dataDir }: CommandOptions): Promise<ClusterStatus | undefined> {
   try {
     return (await callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, timeoutMs)) as ClusterStatus
@@ -118,7 +117,6 @@ function onScreen({ dataDir }: CommandOptions): Teller {
   }
 }
 
-/** The newest event comes first. Lines that do not fit are dropped. */
 function screenOf(shown: string, kept: readonly string[], columns: number, rows: number): string[] {
   const overview = shown.split('\n')
   const news = kept.length === 0 ? ['no changes yet'] : kept.toReversed()

@@ -22,7 +22,6 @@ export async function restoreStore(file: string, options: CommandOptions & { rea
   print(options, { ...restored, warnings: [withoutVolumes] }, `${done}\n${withoutVolumes}`)
 }
 
-/** Progress goes to stderr, because stdout holds the result. */
 function progressOf({ output }: CommandOptions): (text: string) => void {
   return text => void (output === 'json' || writeError(`  ${text}\n`))
 }

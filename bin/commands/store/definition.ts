@@ -28,7 +28,7 @@ export function define(store: Command): void {
 
   storeCommand('replace', 'replace members in one step while the store keeps serving; replace all of them to move it to other machines')
     .option('--remove <members>', 'comma-separated members to remove, such as control-0,control-1', memberAddresses)
-    .option('--add <members>', 'the new members’ names, or their number; default: as many as are removed, on the next machines', newMembers)
+    .option('--add <members>', 'the new members’ names or count; default: as many as are removed, on the next machines', newMembers)
     .addOption(length('--timeout <duration>', 'how long new members may take to catch up', 10 * 60_000))
     .action(async options => (await import('./members.js')).replaceStoreMembers(options))
 

@@ -69,7 +69,6 @@ function progressOf({ step, learning, members }: StoreReplacement): string {
   return `catching up: ${learning.map(({ address, has, of }) => `${address} has ${has} of ${of} entries`).join(', ')}`
 }
 
-/** Errors that waiting cannot fix. */
 const isFinal = (code: string): boolean =>
   ['invalid', 'member exists', 'member not found', 'too many learners', 'not enough started members', 'unknown message'].includes(code)
 

@@ -77,11 +77,7 @@ function containers(up: Command): void {
         .default('stand-in')
     )
     .option('--kubelet-root-dir <directory>', 'where CSI and device drivers find each kubelet, as DIRECTORY/NODE', filePath)
-    .option(
-      '--pod-manifest-path <directory>',
-      'a directory of static pod manifests; the pods run on every node while their files exist',
-      filePath
-    )
+    .option('--pod-manifest-path <directory>', 'a directory of static pod manifests to run on every node', filePath)
     .option('--manifest-url <url>', 'a URL that returns static pods as a Pod or PodList; polled every 20 s', httpUrl)
     .option('--manifest-url-header <name:value>', 'comma-separated headers to send to --manifest-url; repeatable', httpHeaders)
 }
@@ -94,11 +90,7 @@ function components(up: Command): void {
     .option('--schedulers <n>', 'number of schedulers, with one leader; use 0 to run your own', count(0, 3), 1)
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration with profiles, plugins, weights and arguments', filePath)
     .option('--scheduler-plugin <module>', 'a JS module (trusted code) that filters or scores nodes; repeatable', several)
-    .option(
-      '--node-grace <duration>',
-      'how long a node can be unresponsive before it becomes NotReady; default: 50s',
-      duration(timerMsMax, 1_000)
-    )
+    .option('--node-grace <duration>', 'how long until a silent node becomes NotReady; default: 50s', duration(timerMsMax, 1_000))
     .addOption(
       new Option('--node-threads <how>', 'whether the kubelets and kube-proxies of the first eight nodes have a thread each, or share one')
         .choices(['each', 'one'])
@@ -138,11 +130,7 @@ function store(up: Command): void {
     .option('--etcd-cafile <file>', 'the CA that signed that etcd’s certificates; default: the system’s CAs', filePath)
     .option('--etcd-certfile <file>', 'the client certificate for that etcd', filePath)
     .option('--etcd-keyfile <file>', 'the private key for --etcd-certfile', filePath)
-    .option(
-      '--member-keys <file>',
-      'join the cluster in that etcd, using the file from `kabuki member keys`; only needed the first time',
-      filePath
-    )
+    .option('--member-keys <file>', 'join the cluster in that etcd with the file from `kabuki member keys`; needed once', filePath)
   settings(up, encryptionFlags)
 }
 
@@ -157,11 +145,7 @@ function access(up: Command): void {
 
 function apiserver(up: Command): void {
   up.optionsGroup('Optional Kubernetes features:')
-    .addOption(
-      new Option('--enable-admission-plugins <name>', 'enable an admission plugin that is off by default').choices([
-        'OwnerReferencesPermissionEnforcement'
-      ])
-    )
+    .addOption(new Option('--enable-admission-plugins <name>', 'enable this plugin').choices(['OwnerReferencesPermissionEnforcement']))
     .option(
       '--feature-gates <gates>',
       'set feature gates, such as ImageVolume=true,AllBeta=false; see docs/reference/versions.md',

@@ -29,8 +29,7 @@ const lookEveryMs = 10
 
 export async function detach(options: UpOptions): Promise<void> {
   const { dataDir, port } = options
-  if (options.ephemeral === true)
-    throw new Error('--detach needs a data directory so that other commands can find the cluster: remove --ephemeral')
+  if (options.ephemeral === true) throw new Error('--detach needs a permanent data directory: remove --ephemeral')
   const { signal } = new Interruption()
   await claimDataDir(dataDir)
   const log = path.resolve(dataDir, 'logs', 'kabuki.log')

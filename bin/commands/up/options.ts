@@ -73,7 +73,6 @@ export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptio
   return { ...read, ...(await schedulerOf(options, read)) }
 }
 
-/** Rejects options for a component that does not run. */
 function refuseIdleOptions({ schedulers, schedulerConfig, schedulerPlugin, controllerManagers, controllers, zones }: UpOptions): void {
   const idle = [
     [schedulers === 0 && schedulerConfig, '--scheduler-config', '--schedulers'],
@@ -84,7 +83,6 @@ function refuseIdleOptions({ schedulers, schedulerConfig, schedulerPlugin, contr
   if (idle !== undefined) throw new Error(`${idle[1]} configures a component that ${idle[2]} 0 turns off: remove one of the two options`)
 }
 
-/** Commander stores `--audit-log-path` as `auditLogPath`. */
 function flagsOf(options: UpOptions): Readonly<Record<string, readonly string[]>> {
   const names = Object.keys(settingFlags)
   const values = options as unknown as Readonly<Record<string, string | boolean | readonly string[] | undefined>>

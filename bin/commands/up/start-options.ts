@@ -26,7 +26,6 @@ const plain = [
   'schedulerPlugins'
 ] as const satisfies readonly (keyof StartOptions)[]
 
-/** Options whose flag has a different name. */
 const flagOf: Readonly<Record<string, string>> = {
   nodeGraceMs: 'node-grace',
   podManifests: 'pod-manifest-path',

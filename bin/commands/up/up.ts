@@ -15,8 +15,7 @@ import type { Storyteller } from './storyteller.js'
 import { etcdAccessOf, summary, type Where } from './where.js'
 
 export async function up(options: UpOptions, program: readonly string[] = []): Promise<void> {
-  if (options.detach === true && program.length > 0)
-    throw new Error(`--detach cannot be used with a program (${program[0]}): remove one of the two`)
+  if (options.detach === true && program.length > 0) throw new Error(`--detach cannot run ${program[0]}: remove one of the two`)
   if (options.detach === true) return detach(options)
   if (isInner()) await joinOuter()
   const startedMs = performance.now()
@@ -58,7 +57,6 @@ function tellFaults(cluster: Cluster, options: UpOptions): void {
   }
 }
 
-/** Runs the program, then exits with its exit code. */
 async function host(cluster: Cluster, program: readonly string[]): Promise<void> {
   if (isInner()) {
     await tellReady(cluster.kubeconfig) // The outer process runs it, and then stops the cluster.

@@ -8,7 +8,6 @@ import { control } from '../../../lib/plan/index.js'
 export interface Where {
   readonly kubernetesVersion: string
   readonly api: string
-  /** Where other machines find the API. */
   readonly advertised?: string | undefined
   readonly page?: string
   readonly etcd?: EtcdAccess
@@ -53,14 +52,13 @@ function etcdLines(etcd: EtcdAccess | undefined): string[] {
   return [`  etcd        ETCDCTL_API=3 etcdctl --endpoints ${endpoints.replaceAll('http://', '')}${files}`]
 }
 
-/** Each command has its own line, so that it can be pasted. */
 export function summary(headline: string, where: Where, { dataDir, ephemeral, etcdServers }: WhereOptions): string {
   const { kubernetesVersion, api, advertised, page, etcd, keptIn, member, kubeconfig, logs } = where
   const here = ephemeral === true ? path.dirname(kubeconfig) : dataDir
   const victim = etcdServers === undefined ? 'control-0/store' : `${control(0, member)}/etcd-storage`
   return [
     headline,
-    `  kubernetes  ${kubernetesVersion}${kubernetesVersion === latestVersion ? '' : ` (--kubernetes-version selects newer ones, up to ${latestVersion})`}`,
+    `  kubernetes  ${kubernetesVersion}${kubernetesVersion === latestVersion ? '' : ` (--kubernetes-version goes up to ${latestVersion})`}`,
     `  api         ${api}`,
     ...(advertised === undefined ? [] : [`              ${advertised} from other machines`]),
     ...(page === undefined ? [] : [`  dashboard   ${page}`]),

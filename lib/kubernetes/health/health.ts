@@ -78,7 +78,6 @@ interface ContainerStatus {
   }
 }
 
-/** Waiting reasons that are part of a normal start. */
 const usualReasons = new Set(['ContainerCreating', 'PodInitializing', ''])
 
 const containersOf = ({ status }: TracedObject): readonly ContainerStatus[] => [
@@ -120,7 +119,7 @@ export function containerHealth({ ready = false, state = {} }: ContainerStatus):
   return usualReasons.has(reason) ? health('waiting', 'being created') : health('bad', reason, message)
 }
 
-// What makes pods ---------------------------------------------------------------------------------------
+// Workloads ----- ---------------------------------------------------------------------------------------
 
 function counted(asked: number, ready = 0): Health {
   if (asked === 0) return health('over', 'scaled to zero')
@@ -155,7 +154,7 @@ function jobHealth(job: TracedObject): Health {
   return health('waiting', `${succeeded} of ${job.spec?.completions ?? 1} finished`)
 }
 
-// Nodes and the rest ------------------------------------------------------------------------------------
+// Nodes and other kinds ---------------------------------------------------------------------------------
 
 function nodeHealth(node: TracedObject): Health {
   const ready = condition(node, 'Ready')

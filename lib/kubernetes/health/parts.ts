@@ -17,7 +17,6 @@ export interface Part {
 const starters: Readonly<Record<string, readonly string[]>> = { controller: ['controller-manager'], container: ['containers', 'runc'] }
 const isUp = ({ state }: Part): boolean => state === 'running' || state === 'paused'
 
-/** Drops the actors that are not expected to run. */
 export const expected = (parts: readonly Part[]): Part[] =>
   parts.filter(
     ({ actor, state, facts }) =>

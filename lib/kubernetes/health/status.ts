@@ -40,7 +40,6 @@ export interface MemberLine {
   readonly isSelf: boolean
 }
 
-/** What the command prints: the cluster's own status, and the problems that `problemsOf` finds. */
 export interface JudgedStatus extends ClusterStatus {
   readonly problems: readonly Problem[]
   /** What traffic between machines still needs. The cluster itself works without it. */
