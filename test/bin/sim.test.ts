@@ -109,3 +109,7 @@ t.test('--junit tells violations, undecided and crashed seeds, low coverage and 
   t.match(xml, 'name="coverage of election"><failure')
   t.match(xml, '<skipped message="1 did not run"/>')
 })
+
+t.test('a printed command quotes a fault name that contains a space', async t => {
+  t.match(commandOf({ workload: 'kv', seed: 1, options: { faults: ['kill --power', 'cut'] } }), /--faults 'kill --power,cut'$/)
+})
