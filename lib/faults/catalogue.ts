@@ -1,4 +1,5 @@
-// Catalogue: every fault there is. Commands, library, page, files and both hosts read it, so a new fault is one file in kinds/ and one line here.
+// The catalogue of all faults. The CLI, library, dashboard, experiment files and both hosts read it. To add a fault, add one file in kinds/
+// and one line here.
 
 import type { FaultBase } from './fault.js'
 import type { FaultKind } from './kind.js'
@@ -61,10 +62,10 @@ type AllOf<Union> = (Union extends unknown ? (one: Union) => void : never) exten
 
 export type FaultName = Kind['name']
 
-/** The options of the fault of that name. */
+/** The options that the named fault accepts. */
 export type OptionsOf<Name extends FaultName> = Partial<OptionsIn<Extract<Kind, { readonly name: Name }>>>
 
-/** One fault, as plain JSON. It has only the options that its `action` declares. */
+/** A fault as plain JSON. Only the options of its `action` are allowed. */
 export type Fault = Omit<FaultBase, 'action'> & { readonly action: FaultName } & Partial<AllOf<OptionsIn<Kind>>>
 
 export const catalogue = kinds as readonly FaultKind<FaultName>[]

@@ -1,5 +1,5 @@
-// Conditions: the combined effects of the faults in force. They are a pure function of those faults, and a host is always given all of
-// them. So an effect lasts until the last fault that causes it ends, and a host never needs to know which fault that is.
+// Conditions are the combined effects of all active faults, computed as a pure function of them. A host always gets the full set, so an
+// effect lasts until the last fault that causes it ends, and the host never needs to know which fault that is.
 
 import type { ApiRule } from '../kubernetes/apiserver/index.js'
 import type { PodFault, ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
@@ -7,13 +7,11 @@ import type { ClockCondition, DiskCondition, LinkCondition } from '../runtime/ac
 import type { PartConditions } from './part-conditions.js'
 
 export interface Conditions {
-  /** What is down or paused. */
   readonly parts: PartConditions
-  /** The machines that have no power. */
   readonly unpowered: string[]
   /** The nodes whose instances are terminated. */
   readonly gone: string[]
-  /** The nodes that are ending their pods before they turn off, by machine. */
+  /** By machine: the nodes that are terminating their pods before they power off. */
   readonly shuttingDown: Record<string, readonly ShutdownGrace[]>
   /** By machine. */
   readonly exhausted: Record<string, readonly StarvedResource[]>
@@ -23,9 +21,9 @@ export interface Conditions {
   readonly clocks: Record<string, ClockCondition>
   /** By machine. */
   readonly disks: Record<string, DiskCondition>
-  /** Every kubelet is told all of them. */
+  /** Every kubelet receives the whole list. */
   readonly pods: PodFault[]
-  /** The oldest first. */
+  /** Oldest first. */
   readonly api: ApiRule[]
 }
 
@@ -42,7 +40,7 @@ export const noConditions = (): Conditions => ({
   api: []
 })
 
-/** The chance that at least one of two independent faults hits. */
+/** The probability that at least one of two independent faults hits. */
 export const eitherShare = (one: number | undefined, other: number): number => (one ?? 0) + other * (1 - (one ?? 0))
 
 export const clamped = (value: number, min: number, max: number): number => Math.min(max, Math.max(min, value))

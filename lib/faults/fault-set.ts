@@ -1,6 +1,4 @@
-// FaultSet: the faults in force, and the conditions that follow from them.
-//
-// Guarantee: faults stack. A fault that begins or ends never changes another one.
+// FaultSet holds the active faults and computes their conditions. Faults stack: starting or ending one never changes another.
 
 import { type Fault, kindOf } from './catalogue.js'
 import { type Conditions, noConditions } from './conditions.js'
@@ -9,7 +7,7 @@ import type { Aimed, Hit } from './kind.js'
 
 export interface InForce extends Aimed {
   readonly fault: Fault
-  /** It shrinks when a part of it is healed or resumed. */
+  /** Shrinks when some of its targets are healed or resumed. */
   hit: Hit
   /** It keeps parts down or paused, so `resume` ends it and a plain `heal` does not. */
   readonly holds: boolean
@@ -55,7 +53,7 @@ export class FaultSet {
     return this.all.filter(one => one !== later && placesOf(one).some(place => places.has(place)))
   }
 
-  /** Narrows each fault to what `restOf` leaves of it. Returns the faults of which nothing is left: they are unchanged, and must be ended. */
+  /** Narrows each fault to what `restOf` returns. Returns the faults that would be empty, unchanged: the caller must end them. */
   narrow(restOf: (one: InForce) => Hit): InForce[] {
     return this.all.filter(one => {
       const rest = restOf(one)

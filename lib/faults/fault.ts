@@ -1,24 +1,24 @@
-// Fault: what all faults have in common: what, whom, until when. How much is said by the options of each (catalogue.ts).
+// The fields that all faults share: action, targets and duration. Each kind adds its own options (catalogue.ts).
 
 export interface FaultBase {
   readonly action: string
-  /** Each as targets/syntax.ts reads it. */
+  /** What to hit, such as `worker-1`, `store:leader` or `pod/app=web`. */
   readonly targets: readonly string[]
-  /** Measured in real time. Absent: it lasts until it is healed. */
+  /** Duration in real time. By default the fault lasts until it is healed. */
   readonly forMs?: number
-  /** Only that many of what the first target names are hit. */
+  /** Hit only this number or percentage of the first target's matches. */
   readonly pick?: number | `${number}%`
-  /** Draws what is picked. */
+  /** Seeds the random choice of `pick`. */
   readonly seed?: number
-  /** What it is called while it is in force; default: its action and a number. */
+  /** The name of the fault while it is active. Default: its action and a number. */
   readonly id?: string
 }
 
 export type FieldPath = readonly (string | number)[]
 
-/** A fault was refused, and nothing was broken. */
+/** The fault was rejected and had no effect. */
 export class FaultError extends Error {
-  /** Leads to the bad field as it was written: `['targets', 1]`. Empty: the whole fault is refused. */
+  /** The path of the invalid field, such as `['targets', 1]`. Empty if the error is about the whole fault. */
   readonly path: FieldPath
 
   constructor(message: string, path: FieldPath = []) {
@@ -27,8 +27,8 @@ export class FaultError extends Error {
   }
 }
 
-/** The same fault may be accepted in a moment, when an election is over. */
+/** There is no leader right now. The same fault may be accepted after the election. */
 export class NobodyLeads extends FaultError {}
 
-/** So long a fault on a leader waits for an election. */
+/** How long a fault that targets a leader waits for an election. */
 export const electionMsMax = 5_000

@@ -1,4 +1,4 @@
-// Form: all the fields and targets that a fault of one kind may have: its own, and those that every fault has.
+// Lists the options and targets that a kind of fault accepts, including those that all faults share.
 
 import type { FaultKind, Takes } from './kind.js'
 import { durationMsMax, expected, type FaultOption, readOption } from './options.js'
@@ -7,26 +7,26 @@ export interface Slot {
   readonly name: string
   readonly help: string
   readonly isRequired: boolean
-  /** It is one of these words, and no target. */
+  /** If present, the argument is one of these words instead of a target. */
   readonly choices?: readonly string[]
 }
 
 const pickMax = 10_000
 
-const forMs: FaultOption = { type: 'duration', flag: 'for', help: 'end it after that long', min: 0, max: durationMsMax }
-const seed: FaultOption = { type: 'integer', flag: 'seed', help: 'the same seed picks the same', min: 0, max: 2 ** 32 - 1 }
+const forMs: FaultOption = { type: 'duration', flag: 'for', help: 'end the fault after this time', min: 0, max: durationMsMax }
+const seed: FaultOption = { type: 'integer', flag: 'seed', help: 'seed for the choice of --pick', min: 0, max: 2 ** 32 - 1 }
 const pick: FaultOption = {
   type: 'other',
   flag: 'pick',
   placeholder: 'n|share',
-  help: 'hit only so many of what the target names: 1, or 50%',
+  help: 'hit only some of the matches, such as 1 or 50%',
   read(value) {
     const isShare = typeof value === 'string' && value.endsWith('%')
     try {
       const read = readOption(isShare ? { ...forMs, type: 'share' } : { ...forMs, type: 'integer', min: 1, max: pickMax }, value)
       return isShare ? value : read
     } catch {
-      return expected(`a number from 1 to ${pickMax}, or a share such as 50%`)
+      return expected(`a number from 1 to ${pickMax}, or a percentage such as 50%`)
     }
   }
 }
@@ -38,21 +38,21 @@ export function optionsOf({ options, mends }: FaultKind): Readonly<Record<string
 }
 
 const pods = 'pod/web-0, pod/NAMESPACE/web-0, or by label: pod/app=web'
-const machines = 'a machine, a role for its machine (store:leader), a glob, zone/a, or several with commas between'
-const parts = 'a machine, a thread or an actor; a role (scheduler, store:leader), a glob, zone/a'
+const machines = 'a machine, a role such as store:leader (its machine is hit), a glob, zone/a, or a comma-separated list'
+const parts = 'a machine, a thread, an actor, a role (scheduler, store:leader), a glob or zone/a'
 const slots: Readonly<Record<Takes, readonly (readonly [name: string, help: string])[]>> = {
   part: [['target', parts]],
   'part or pod': [['target', `${parts}; ${pods}`]],
   machine: [['machine', machines]],
-  node: [['node', 'a node, a glob, zone/a, or several with commas between']],
+  node: [['node', 'a node, a glob, zone/a, or a comma-separated list']],
   link: [
     ['machine', machines],
     ['other', 'default: all others']
   ],
   pod: [['pod', pods]],
   'future pod': [['pod', pods]],
-  rule: [['rule', 'its id, as `kabuki chaos list` shows it; default: all']],
-  'part or nothing': [['component', 'one of the cluster’s own, such as scheduler or deployment-controller']]
+  rule: [['rule', 'a rule id from `kabuki chaos list`; default: all']],
+  'part or nothing': [['component', 'a cluster component, such as scheduler or deployment-controller']]
 }
 
 /** The elements of `targets`, which are the arguments of its command. */
@@ -61,6 +61,6 @@ export function slotsOf({ takes, word, mends }: FaultKind): readonly Slot[] {
     ([name, help], at): Slot => ({ name, help, isRequired: at === 0 && mends !== true && takes !== 'part or nothing' })
   )
   if (mends === true && takes !== 'rule' && own[0] !== undefined)
-    own[0] = { name: 'target', help: 'as it was named when it was broken, or the id of a fault; default: all', isRequired: false }
+    own[0] = { name: 'target', help: 'a fault id, or the target that the fault was given; default: all', isRequired: false }
   return word === undefined ? own : [...own, { ...word, help: '', isRequired: true }]
 }

@@ -1,4 +1,4 @@
-// formatFault: a fault as the words of its command, and as a sentence.
+// Formats a fault as a command line or as a sentence.
 
 import { type Fault, kindOf } from './catalogue.js'
 import { optionsOf } from './form.js'
@@ -16,5 +16,5 @@ export function formatFault(fault: Fault): string {
   return [fault.action, ...fault.targets, ...flags].map(word).join(' ')
 }
 
-/** To somebody who did it: `You kill worker-1`. */
+/** Describes the fault to the user who injected it: `You kill worker-1`. */
 export const sentenceOf = (fault: Fault): string => kindOf(fault).sentence(fault)

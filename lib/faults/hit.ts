@@ -1,4 +1,4 @@
-// Hit: what is left of a fault's targets when some of them are healed or resumed. Each function returns the same hit if nothing changes.
+// Computes which targets a fault still hits after some are healed or resumed. Each function returns the same hit if nothing changes.
 
 import { machineOf } from '../runtime/actor/index.js'
 import type { Hit, NamedPart } from './kind.js'

@@ -1,12 +1,12 @@
-// Host: what a cluster does for the injector, on threads or in the simulator.
+// The interface that a cluster, on threads or in the simulator, implements for the injector.
 
 import type { Conditions } from './conditions.js'
 import type { Answer, Steps } from './steps.js'
 import type { Topology, Wanted } from './targets/topology.js'
 
-/** What is done once, when a fault begins. Everything that lasts is a condition. */
+/** A one-time action at the start of a fault. Lasting effects are conditions instead. */
 export type Act =
-  /** Ends what runs in that part now. `stayDown` and `forMs` say for how long the conditions keep it down. */
+  /** Kills the target now. `stayDown` and `forMs` say how long the conditions keep it down. */
   | {
       readonly act: 'kill'
       readonly target: string
@@ -22,7 +22,7 @@ export type Act =
     }
   /** Damages what that member of the store has saved. */
   | { readonly act: 'corrupt'; readonly member: string }
-  /** Lets go of what that rule of the API holds, or what all do. */
+  /** Releases the requests that this API rule holds, or that all rules hold. */
   | { readonly act: 'letGo'; readonly rule: string | undefined }
   /** The conditions pause it. The act lets the host reject the target, start it first, and say what was paused. */
   | { readonly act: 'pause'; readonly target: string }
@@ -36,19 +36,19 @@ export const needsRunning = (act: Act): act is Extract<Act, { readonly act: 'kil
 export interface FaultHost {
   /** Real time. */
   nowMs(): number
-  /** Runs those steps after that long. Returns what cancels it. */
+  /** Runs the steps after a delay. Returns a function that cancels them. */
   after(delayMs: number, steps: () => Steps<unknown>): () => void
   topology(wanted: Wanted): Answer<Topology>
-  /** It is asked about all acts of a fault before the first is performed. */
+  /** Called for every act of a fault before the first one is performed. */
   refusalOf(act: Act): Answer<string | undefined>
   /** Starts a controller that nothing has needed yet, or waits for a restart, so that the act finds its target running. */
   prepare(act: Act): Answer<void>
-  /** Answers soon whatever is broken. What is down learns the conditions when it is back. */
+  /** Returns promptly even if components are down. They receive the conditions when they restart. */
   impose(conditions: Conditions): Answer<void>
-  /** It is called after the conditions of its fault were imposed. Answers what was done, in words. */
+  /** Called after the fault's conditions are imposed. Returns a description of what was done. */
   perform(act: Act): Answer<string>
   hits(): Answer<Hits>
 }
 
-/** By the id of each fault that counts: how often it has fired, how much it holds back now, and how many watches have missed an event by it. */
+/** By fault id: how often it fired, how many requests it holds now, and how many watches missed an event because of it. */
 export type Hits = Readonly<Record<string, { readonly hits: number; readonly held?: number; readonly missed?: number }>>

@@ -1,4 +1,4 @@
-// faults: one value for a fault, the catalogue of all faults, targets as people say them, and what injects a fault into any host. Pure.
+// Faults as values, their catalogue, target syntax, and the injector that applies them to any host. This folder does no I/O.
 
 export { catalogue, type Fault, type FaultName, kindNamed, kindOf, type OptionsOf } from './catalogue.js'
 export { type Conditions, noConditions } from './conditions.js'

@@ -1,7 +1,7 @@
-// Injector: takes a fault from its value to its end, the same on every host: read, aim, refuse, impose, act, time, end.
+// The injector runs a fault's life cycle, the same way on every host: parse, resolve targets, validate, apply, and end. It alone tracks the
+// active faults, and gives the host their conditions after each change.
 //
-// Guarantee: a fault that is refused has broken nothing. `heal` with `all` ends every fault, also one that is just beginning, and asks the
-// cluster nothing first. It alone knows which faults are in force: after each change it gives the host their conditions.
+// Guarantee: a rejected fault has no effect. `heal --all` ends every fault, even one that is starting, without querying the cluster.
 
 import { type Fault, kindNamed, kindOf } from './catalogue.js'
 import type { Conditions } from './conditions.js'
@@ -19,14 +19,14 @@ import { aim, wantedFor } from './targets/aim.js'
 import { linesOf, namesOf } from './words.js'
 
 export interface Injected {
-  /** What was done, in words. */
+  /** A description of what was done. */
   readonly done: string
   readonly id: string
-  /** What was hit, by name. */
+  /** The names of the targets that were hit. */
   readonly targets: readonly string[]
 }
 
-/** `began` is told of every fault, also of one that is over at once, and of `heal` and `resume`. `ended` is told of those that were in force. */
+/** `began` is emitted for every fault, including instant ones, `heal` and `resume`. `ended` is emitted for faults that were active. */
 export interface FaultEvent {
   readonly type: 'began' | 'ended'
   readonly record: FaultRecord
@@ -54,7 +54,7 @@ export class Injector {
     this.#host = host
   }
 
-  /** Without their hits, which `list` has. */
+  /** The active faults, without hit counts. `list` includes those. */
   get inForce(): readonly FaultRecord[] {
     return this.#set.all.filter(one => !this.#beginning.has(one)).map(one => recordOf(one))
   }
@@ -63,7 +63,7 @@ export class Injector {
     return this.#set.conditions
   }
 
-  /** Returns how to stop. */
+  /** Returns a function that removes the listener. */
   listen(listener: (event: FaultEvent) => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
@@ -75,7 +75,7 @@ export class Injector {
     return { faults: faults.map(one => recordOf(one, hits)), ended: [...this.#ended] }
   }
 
-  /** Throws a FaultError if it is refused. */
+  /** Throws a FaultError if the fault is rejected. */
   *inject(value: unknown): Steps<Injected> {
     const sinceMs = this.#host.nowMs()
     const fault = readFault(value)
@@ -83,11 +83,11 @@ export class Injector {
     const before = this.#sameAs(fault)
     if (before !== undefined) return before
     const { hit, holds, ...planned } = yield* this.#aim(fault)
-    if (this.#set.all.length >= inForceMax) throw new FaultError(`${inForceMax} faults are in force: \`kabuki chaos heal --all\` ends them`)
+    if (this.#set.all.length >= inForceMax) throw new FaultError(`${inForceMax} faults are active: \`kabuki chaos heal --all\` ends them`)
     return this.#sameAs(fault) ?? (yield* this.#begin({ id: fault.id ?? this.#nextId(fault), fault, hit, holds, sinceMs }, planned))
   }
 
-  /** Refuses a fault as `inject` would, and does nothing. */
+  /** Validates a fault like `inject`, but does not inject it. */
   *aim(value: unknown): Steps<Aimed> {
     const fault = readFault(value)
     const { hit } = kindOf(fault).mends === true ? yield* this.#mendingOf(fault) : yield* this.#aim(fault)
@@ -112,13 +112,13 @@ export class Injector {
 
   // Beginning ------------------------------------------------------------------------------------------
 
-  /** Whoever names a fault may ask again without knowing whether the first time went through. */
+  /** A fault with an id is idempotent, so a caller can safely retry it. */
   #sameAs(fault: Fault): Injected | undefined {
     const one = fault.id === undefined ? undefined : this.#set.get(fault.id)
     if (one === undefined) return undefined
     if (JSON.stringify(one.fault) !== JSON.stringify(fault))
-      throw new FaultError(`another fault is in force as ${one.id}: \`kabuki chaos heal ${one.id}\` ends it`, ['id'])
-    return { done: `${one.id} is in force already`, id: one.id, targets: recordOf(one).targets }
+      throw new FaultError(`another active fault has the id ${one.id}: \`kabuki chaos heal ${one.id}\` ends it`, ['id'])
+    return { done: `${one.id} is already active`, id: one.id, targets: recordOf(one).targets }
   }
 
   #nextId({ action }: Fault): string {
@@ -167,9 +167,9 @@ export class Injector {
     else if (lasts && endsAfterMs !== undefined) this.#time(one, endsAfterMs)
     const record = recordOf({ ...one, hit })
     this.#tell('began', record)
-    // Whoever reads "it comes back in 3s" must learn that another fault may keep it down.
+    // The message may say "it restarts in 3s", so warn that another fault can keep the target down longer.
     const others = lasts ? this.#set.beneath(one).map(other => other.id) : []
-    const stacked = others.length === 0 ? '' : `\nalso in force there: ${namesOf(others)}; an effect lasts until its last fault ends`
+    const stacked = others.length === 0 ? '' : `\nalso active on this target: ${namesOf(others)}; an effect lasts until its last fault ends`
     return { done: (kind.done?.({ id, fault, hit }, said) ?? linesOf(said)) + stacked, id, targets: record.targets }
   }
 
@@ -208,10 +208,10 @@ export class Injector {
     const isInDone = (one: FaultRecord): boolean => fault.action === 'resume' || kindOf(one.fault).takes === 'link'
     const told = ended.filter(one => done === undefined || fault.all === true || !isInDone(one))
     const lines = told.map(one => `ended ${one.id}: ${one.text}${firedOf(one)}`)
-    // Who says `heal` of what is paused, or `resume` of what is cut, must not think that all is well.
+    // `heal` does not end a pause and `resume` does not end a cut, so list what is still active.
     const left = this.#set.all.filter(one => fault.targets.every((text, at) => one.fault.targets[at] === text)).map(one => one.id)
     const how = left.length === 1 ? `\`kabuki chaos heal ${left[0]}\` ends it` : '`kabuki chaos heal --all` ends them'
-    const rest = left.length === 0 ? '' : `\nstill in force: ${namesOf(left)}; ${how}`
+    const rest = left.length === 0 ? '' : `\nstill active: ${namesOf(left)}; ${how}`
     return { done: linesOf([...(done === undefined ? said : [done]), ...lines]) + rest, id, targets: record.targets }
   }
 
@@ -229,7 +229,7 @@ export class Injector {
       if (second !== undefined || (over === undefined && !isId)) throw error
       if (over === undefined && Number(number) > this.#count)
         throw new FaultError(`there is no fault ${id}: \`kabuki chaos list\` shows them`)
-      const done = `${id} ${over === undefined ? 'is not in force' : 'has ended already'}${firedOf(over)}`
+      const done = `${id} ${over === undefined ? 'is not active' : 'has already ended'}${firedOf(over)}`
       return { ends: [], acts: [], hit: noHit, done }
     }
   }

@@ -1,4 +1,4 @@
-// Kind: one entry of the catalogue. It declares a fault and says what the fault comes to, as data: the hosts do the rest.
+// The type of a catalogue entry. An entry declares a fault and describes its effects as data, which the hosts then apply.
 
 import type { Conditions } from './conditions.js'
 import type { FaultBase } from './fault.js'
@@ -13,7 +13,7 @@ export type Takes =
   | 'part or pod'
   | 'part or nothing'
   | 'rule' // The id of a rule of the API.
-  | 'machine' // A part stands for its machine.
+  | 'machine' // If a component is named, the fault hits its machine.
   | 'node' // Machines with a kubelet.
   | 'link' // One or two groups of machines. The option `oneWay` leaves out the ways back.
   | 'pod'
@@ -27,30 +27,30 @@ export interface FaultKind<Name extends string = string, Options = object> {
   /** One more element of `targets`, which is one of these words. */
   readonly word?: { readonly name: string; readonly choices: readonly string[] }
   readonly options: { readonly [Field in keyof Options]-?: FaultOption }
-  /** It ends faults and is none: it needs no target, and takes no time. */
+  /** It ends other faults instead of being one. It needs no target and has no duration. */
   readonly mends?: true
-  /** It can hit a node whose kubelet is no actor of this process, by that node's link to the API. */
+  /** It can hit a node whose kubelet runs outside this process, through that node's link to the API. */
   readonly reachesForeign?: true
   /** The host counts how often it fires. */
   readonly counts?: true
-  /** Its refusal guards against a second of its kind, so a host takes one at a time. */
+  /** Its validation depends on other faults of this kind, so a host injects one at a time. */
   readonly isExclusive?: true
-  /** Throws a FaultError about options that do not go together. */
+  /** Throws a FaultError if the options conflict. */
   check?(fault: FaultBase & Options): void
   /** Why it cannot have its effect in this cluster. */
   refusal?(aimed: Aimed<Options>, topology: Topology): string | undefined
-  /** Adds its effect to those of the earlier faults. The faults in force are asked in turn, the oldest first. */
+  /** Adds its effect to the conditions. Active faults are applied oldest first. */
   impose?(conditions: Conditions, aimed: Aimed<Options>): void
   /** False: it is over as soon as its acts are done. Default: true. */
   lasts?(aimed: Aimed<Options>): boolean
   /** It keeps parts down or paused. Returns the names of those that it holds from the start, which become `hit.held`. */
   holds?(aimed: Aimed<Options>): readonly string[] | undefined
-  /** After how long it is ended; default: `forMs`. */
+  /** The time after which it ends. Default: `forMs`. */
   endsAfterMs?(fault: FaultBase & Options): number | undefined
   acts?(aimed: Aimed<Options>): readonly Act[]
-  /** What was done, for the command. `said` has the host's answers to the acts, which are the default. */
+  /** The message that the command prints. Default: `said`, the host's descriptions of the acts. */
   done?(aimed: Aimed<Options>, said: readonly string[]): string
-  /** For the page: `You cut worker-1 off from all others`. */
+  /** The text for the dashboard: `You cut worker-1 off from all others`. */
   sentence(fault: FaultBase & Options): string
   readonly draws?: Draws
 }
@@ -59,9 +59,9 @@ export interface FaultKind<Name extends string = string, Options = object> {
 interface Draws {
   /** One of these sets of options is drawn. */
   readonly options?: readonly object[]
-  /** It is drawn, and offered by the page, only on the machines of such a part. */
+  /** It is drawn, and offered by the dashboard, only for machines that run this component. */
   readonly role?: 'store'
-  /** It loses data for good, so it is drawn only if it is asked for by name. */
+  /** It loses data permanently, so it is drawn only if it is requested by name. */
   readonly destroys?: true
 }
 
@@ -71,7 +71,7 @@ export interface Aimed<Options = object> {
   readonly hit: Hit
 }
 
-/** What the targets came to when the fault began. */
+/** What the targets resolved to when the fault began. */
 export interface Hit {
   readonly parts: readonly NamedPart[]
   readonly machines: readonly string[]

@@ -1,6 +1,5 @@
-// KubeletConditions: tells kubelets that their node is short of a resource or is shutting down, on either host.
-//
-// Guarantee: a kubelet that is paused or restarts learns its conditions, and their end. Each message is repeated for as long as it matters.
+// Notifies kubelets, on either host, that their node is short of a resource or is shutting down. Each message is repeated while it applies,
+// so a kubelet that is paused or restarts still learns when a condition starts and ends.
 
 import type { ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, type Ref } from '../runtime/actor/index.js'

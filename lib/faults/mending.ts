@@ -1,4 +1,4 @@
-// Mending: what `heal`, `resume` and `release` come to, given the faults in force.
+// Works out what `heal`, `resume` and `release` do, given the active faults.
 
 import { machineOf } from '../runtime/actor/index.js'
 import { type Fault, kindOf } from './catalogue.js'
@@ -80,7 +80,7 @@ function resuming(hit: Hit, inForce: readonly InForce[], { machines, parts }: To
     if (gone.has(machine))
       throw new FaultError(`${machine} was terminated: \`kabuki chaos resume ${machine}\` starts a new instance`, ['targets', 0])
     if (held.has(owner) && !held.has(part.address) && !names.has(owner))
-      throw new FaultError(`${part.address} is down or paused with ${owner}: use \`kabuki chaos resume ${owner}\``, ['targets', 0])
+      throw new FaultError(`${part.address} is down or paused together with ${owner}: use \`kabuki chaos resume ${owner}\``, ['targets', 0])
   }
   return {
     ...nothing,
@@ -105,7 +105,10 @@ const rulesOf = (inForce: readonly InForce[]): InForce[] => inForce.filter(({ fa
 function releasing(rule: string | undefined, inForce: readonly InForce[]): Mending {
   const ids = rulesOf(inForce).map(({ id }) => id)
   if (rule === undefined || ids.includes(rule)) return { ...nothing, acts: [{ act: 'letGo', rule }] }
-  throw new FaultError(`no rule of the API is in force as ${rule}${ids.length === 0 ? '' : `: there are ${namesOf(ids)}`}`, ['targets', 0])
+  throw new FaultError(`no active API rule has the id ${rule}${ids.length === 0 ? '' : `: the active rules are ${namesOf(ids)}`}`, [
+    'targets',
+    0
+  ])
 }
 
 /** A fault on a label cannot spare one of its pods: it ends whole. */
@@ -114,8 +117,8 @@ function podsMending(text: string, terms: readonly PodTerm[], inForce: readonly 
   const podsOf = ({ hit }: InForce) => hit.pods.filter(pod => terms.some(term => isMeant(term, pod)))
   const found = inForce.filter(one => podsOf(one).length > 0 || unitsOf(one.hit).some(unit => keys.has(unit)))
   if (found.length === 0) {
-    const others = inForce.length === 0 ? '' : `: in force are ${namesOf(inForce.map(({ id }) => id))}`
-    throw new FaultError(`no fault is in force on ${text}${others}`, ['targets', 0])
+    const others = inForce.length === 0 ? '' : `: the active faults are ${namesOf(inForce.map(({ id }) => id))}`
+    throw new FaultError(`no fault is active on ${text}${others}`, ['targets', 0])
   }
   const ends = found.filter(({ hit }) => hit.selections.some(({ selector }) => selector !== undefined))
   const pods = [...new Map(found.flatMap(podsOf).map(pod => [keyOf(pod), pod])).values()]

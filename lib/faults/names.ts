@@ -1,7 +1,6 @@
-// Names: what the names in `--faults` mean, for every command that draws faults.
-//
-// A fault is named as in the catalogue, and power loss as `kill --power`. Each command also has released names for narrower forms of a
-// fault. Any command accepts any of these names, and draws those of its own forms that the name covers.
+// Interprets the names in `--faults` for every command that injects random faults. Faults use their catalogue names, and power loss is
+// `kill --power`. Each command also has released names for narrower forms of a fault. Every command accepts all of these names, and uses
+// those of its own forms that the name covers.
 
 import { type FaultName, kindNamed } from './catalogue.js'
 import { FaultError } from './fault.js'
@@ -70,7 +69,7 @@ export interface Drawer {
   whyNot(name: string): string
 }
 
-/** Reads a list with commas between, as names of the drawer's own forms. Throws a FaultError that says what the drawer accepts. */
+/** Parses a comma-separated list into the drawer's own names. Throws a FaultError that lists the accepted names. */
 export function readFaultNames(text: string, { own, whyNot }: Drawer): string[] {
   return text.split(',').flatMap(given => {
     const name = given.trim().replace(/\s+/g, ' ')
@@ -78,7 +77,7 @@ export function readFaultNames(text: string, { own, whyNot }: Drawer): string[] 
     const meaning = meaningOf(name)
     const found = meaning === undefined ? [] : own.filter(one => covers(meaning, meaningOf(one)))
     if (found.length > 0) return found
-    const ends = kindNamed(name) === undefined ? `there is no fault ${JSON.stringify(name)}` : `${name} is no fault, it ends them`
+    const ends = kindNamed(name) === undefined ? `there is no fault ${JSON.stringify(name)}` : `${name} is not a fault: it ends faults`
     const choices = catalogueNamesOf(own).map(one => (one.includes(' ') ? `'${one}'` : one))
     throw new FaultError(`${meaning === undefined ? ends : whyNot(name)}. Use a list of ${choices.join(', ')}`)
   })

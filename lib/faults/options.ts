@@ -1,4 +1,4 @@
-// Options: the values that a fault takes beside its targets. Each is read from JSON and from the text of a command line.
+// Parses and formats the options of a fault, from JSON or from a command line.
 
 import { parseDuration } from '../runtime/std/index.js'
 import { FaultError } from './fault.js'
@@ -43,14 +43,14 @@ export function readOption(option: FaultOption, value: unknown): unknown {
     }
     case 'share': {
       const share = typeof value === 'string' && value.endsWith('%') ? numberOf(value.slice(0, -1)) / 100 : numberOf(value)
-      return share > 0 && share <= 1 ? share : expected('a share above 0 and up to 100%, such as 10% or 0.1')
+      return share > 0 && share <= 1 ? share : expected('a fraction above 0 and up to 100%, such as 10% or 0.1')
     }
     case 'choice':
       return option.choices.find(choice => choice === value) ?? expected(`one of ${option.choices.join(', ')}`)
     case 'text':
       return typeof value === 'string' && value !== '' && value.length <= textLengthMax
         ? value
-        : expected(`a text of 1 to ${textLengthMax} characters`)
+        : expected(`a string of 1 to ${textLengthMax} characters`)
     case 'other':
       return option.read(value)
   }

@@ -1,6 +1,5 @@
-// PartConditions: which actors are down or paused, and what a host has to do about it. Both hosts use these functions.
-//
-// A supervisor does not start an actor that is down or paused. So a paused actor that is killed stays dead until its pause ends.
+// Tracks which actors are down or paused, and computes what either host must do about it. A supervisor does not start an actor that is down
+// or paused, so a paused actor that is killed stays dead until its pause ends.
 
 import { machineOf } from '../runtime/actor/index.js'
 import type { PartInfo } from './targets/topology.js'

@@ -1,4 +1,4 @@
-// PodKill: the act `killPod`, which is the same message to a kubelet on every host.
+// Implements the `killPod` act, which sends the kubelet the same message on every host.
 
 import { ask, type Flow, type Ref } from '../runtime/actor/index.js'
 import { FaultError } from './fault.js'
@@ -19,7 +19,7 @@ export function* killPod({ node, pod }: KillPod): Flow<string | FaultError> {
   const whom = podText(pod.namespace, pod.name)
   const killed = yield* ask(`${node}/kubelet` as Ref<Kubelet>, answerTimeoutMs, 'killPod', pod)
   if (!killed.ok && killed.error.code !== 'not found')
-    return new FaultError(`the kubelet of ${node} did not say that it killed ${whom}: ${killed.error.code}`, ['targets', 0])
-  if (!killed.ok || killed.value.length === 0) return `nothing of ${whom} runs any more`
-  return `killed ${killed.value.join(', ')} in ${whom}; its restart policy says what follows`
+    return new FaultError(`the kubelet of ${node} did not confirm that it killed ${whom}: ${killed.error.code}`, ['targets', 0])
+  if (!killed.ok || killed.value.length === 0) return `${whom} has no running containers left`
+  return `killed ${killed.value.join(', ')} in ${whom}; its restart policy now applies`
 }

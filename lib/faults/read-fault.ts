@@ -1,4 +1,4 @@
-// readFault: what came from elsewhere as a fault, or why it is none. It needs no cluster, so a file is judged before anything starts.
+// Parses and validates a fault from untrusted input. It needs no cluster, so a file can be checked before anything starts.
 
 import { getOwn } from '../runtime/std/index.js'
 import { catalogue, type Fault, kindNamed } from './catalogue.js'
@@ -15,11 +15,11 @@ export const idLengthMax = 300
 const quotedLengthMax = 64
 
 /**
- * Throws a FaultError. An option may be written as its field (`forMs: 10000`) or as its flag (`for: '10s'`). The result has only fields,
- * with their defaults and without flags that are off, and reads as itself.
+ * Throws a FaultError. An option may be given as its field (`forMs: 10000`) or as its flag (`for: '10s'`). The result uses field names,
+ * includes defaults, omits flags that are off, and can be parsed again unchanged.
  */
 export function readFault(value: unknown): Fault {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new FaultError('a fault is an object with an action')
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new FaultError('a fault must be an object with an action')
   const { action, targets = [], id, ...given } = value as Fields
   const kind = kindNamed(action)
   const names = catalogue.map(({ name }) => name).join(', ')
@@ -27,7 +27,7 @@ export function readFault(value: unknown): Fault {
   if (kind === undefined) throw new FaultError(`there is no fault ${quoted(action)}: ${names}`, ['action'])
   const fault = { action, targets: readTargets(kind, targets), ...readOptions(kind, given), ...readId(id) } as Fault
   if (!('seed' in kind.options) && fault.seed !== undefined && fault.pick === undefined)
-    throw new FaultError('a seed draws only what is picked: add pick, or leave the seed out', ['seed'])
+    throw new FaultError('seed has no effect without pick: add pick, or remove seed', ['seed'])
   if (fault.pick !== undefined && fault.targets.length === 0) throw new FaultError('there is no target to pick from', ['pick'])
   kind.check?.(fault)
   return fault
@@ -38,7 +38,7 @@ const quoted = (value: unknown): string => (typeof value === 'string' ? JSON.str
 function readId(id: unknown): { readonly id?: string } {
   if (id === undefined) return {}
   if (typeof id === 'string' && id.length <= idLengthMax && /^[a-z0-9][-\w./]*$/i.test(id)) return { id }
-  throw new FaultError(`id: expected at most ${idLengthMax} letters, digits and the signs - _ . /`, ['id'])
+  throw new FaultError(`id: expected at most ${idLengthMax} letters, digits and the characters - _ . /`, ['id'])
 }
 
 function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
@@ -47,15 +47,15 @@ function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
   const slots = slotsOf(kind)
   if (targets.length > slots.length) {
     const most = slots.length === 1 ? 'one target' : 'two targets'
-    throw new FaultError(`${name} takes ${most} at most: commas join several into one`, ['targets', slots.length])
+    throw new FaultError(`${name} takes ${most} at most: to name several, separate them with commas`, ['targets', slots.length])
   }
   for (const [at, { isRequired, choices, help }] of slots.entries()) {
     const text: unknown = targets[at]
     if (at >= targets.length && !isRequired) break
     const path = at < targets.length ? ['targets', at] : ['targets']
     if (choices?.some(choice => choice === text) === false)
-      throw new FaultError(`${name} what of ${targets[0]}? ${choices.join(', ')}`, path)
-    if (typeof text !== 'string') throw new FaultError(`${name} what? name ${help}`, path)
+      throw new FaultError(`${name} ${targets[0]} needs one of: ${choices.join(', ')}`, path)
+    if (typeof text !== 'string') throw new FaultError(`${name} needs a target: name ${help}`, path)
     const isPod = atTarget(at, () => parseTarget(text)).of === 'pods'
     if (isPod && !takes.includes('pod') && !(mends === true && targets.length === 1))
       throw new FaultError(`${name} does not hit pods: name the node of ${text}, which \`kubectl get pods -o wide\` shows`, path)
@@ -78,7 +78,7 @@ function readOptions(kind: FaultKind, given: Fields): Fields {
       const has = known.length === 0 ? '' : `: it has ${known.join(', ')}`
       throw new FaultError(`${kind.name} has no option ${key.slice(0, quotedLengthMax)}${has}`, [key])
     }
-    if (read.has(field)) throw new FaultError(`${camelCase(option.flag)} and ${field} say the same: leave one out`, [key])
+    if (read.has(field)) throw new FaultError(`${camelCase(option.flag)} and ${field} are the same option: remove one`, [key])
     read.set(field, readField(key, key === field, option, value))
   }
   const fields = options.map(([field, option]) => {

@@ -1,4 +1,4 @@
-// Record: a fault as it is listed and told, while it is in force and after it has ended.
+// The record of a fault that is listed and reported, both while it is active and after it ends.
 
 import { type Fault, kindOf } from './catalogue.js'
 import type { InForce } from './fault-set.js'
@@ -9,28 +9,28 @@ import { namesHit, namesOf } from './words.js'
 export interface FaultRecord {
   readonly id: string
   readonly fault: Fault
-  /** What was hit, by name: addresses, machines, `pod/default/web-0`. */
+  /** The names of what was hit: addresses, machines, or pods such as `pod/default/web-0`. */
   readonly targets: readonly string[]
-  /** As the words of its command. */
+  /** The fault as command-line arguments. */
   readonly text: string
-  /** With the names of what was hit: `You kill control-1/store`. */
+  /** A description with the resolved targets: `You kill control-1/store`. */
   readonly sentence: string
   /** All times are on the host's real clock. */
   readonly sinceMs: number
   readonly untilMs?: number
   readonly endedMs?: number
-  /** How often it has fired, if it is a fault that counts. */
+  /** How often it has fired. Present for API rules. */
   readonly hits?: number
-  /** How many requests and watches it holds back now. */
+  /** How many requests and watches it is holding now. */
   readonly held?: number
-  /** From how many watches it has kept an event, if from any. */
+  /** How many watches missed an event because of it. Absent if none did. */
   readonly missed?: number
 }
 
 export interface FaultList {
-  /** Those in force, the oldest first. */
+  /** The active faults, oldest first. */
   readonly faults: readonly FaultRecord[]
-  /** The latest that have ended. */
+  /** The most recently ended faults. */
   readonly ended: readonly FaultRecord[]
 }
 

@@ -1,7 +1,7 @@
-// RuleCounter: decides when the rules of the API fire, for all apiservers of a cluster, and lets go of what they hold.
+// Decides when API rules fire, for all apiservers of a cluster, and releases the requests that they hold. Its actor runs on the machine
+// `root`, which faults never hit, and only matching requests consult it. A host creates it for the first rule.
 //
-// Guarantee: a rule's count is exact, whichever server a request comes to and however often that restarts. Its actor runs on the machine `root`,
-// which no fault befalls, and only requests that match a rule ask it. A host makes one when the first rule comes, and reads its counts directly.
+// Guarantee: a rule's count is exact, whichever server gets a request and however often that server restarts.
 
 import type { ApiFaults, ApiRule, RuleCounterProtocol, ServerProtocol } from '../kubernetes/apiserver/index.js'
 import { type Actor, ask, type Context, type Flow, machineOf, type Ref, refuse, type Sink } from '../runtime/actor/index.js'

@@ -1,4 +1,4 @@
-// Steps: work that waits for a host without knowing how. Threads answer by promise, and the simulator in virtual time.
+// Steps are generators that wait for a host without knowing how it responds: by promise on threads, or in virtual time.
 
 export type Answer<T> = T | PromiseLike<T> | Later<T>
 

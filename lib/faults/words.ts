@@ -1,4 +1,4 @@
-// Words: the parts of what faults say of themselves.
+// Helpers that build the messages of faults.
 
 import { formatDuration } from '../runtime/std/index.js'
 import type { FaultBase } from './fault.js'
@@ -6,7 +6,7 @@ import type { Aimed, Hit } from './kind.js'
 
 const someMax = 12
 
-/** Of a thousand names the first few tell how they are called. */
+/** Lists only the first few names, which is enough to show the pattern. */
 export const namesOf = (names: readonly string[]): string =>
   names.length <= someMax ? names.join(', ') : `${names.slice(0, someMax).join(', ')} and ${names.length - someMax} more`
 
@@ -28,7 +28,7 @@ export const forOf = ({ forMs }: FaultBase): string => (forMs === undefined ? ''
 /** The ends of a link, for a sentence. */
 export const between = ({ targets: [one, other = 'all others'] }: FaultBase): string => `${one} and ${other}`
 
-/** The names of what was hit, as targets would say them. Of a link they are those of its first end. */
+/** The names of what was hit, in target syntax. For a link, these are the names at its first end. */
 export function namesHit({ parts, machines, sides, pods, selections }: Hit): string[] {
   const podsMeant = pods.length > 0 ? pods : selections.map(({ namespace, name, selector }) => ({ namespace, name: name ?? selector }))
   return [...parts.map(({ name }) => name), ...machines, ...sides[0], ...podsMeant.map(({ namespace, name }) => `pod/${namespace}/${name}`)]

@@ -1,4 +1,4 @@
-// Writes: which faults can keep a user from writing through the API.
+// Determines which faults can block a user's writes to the API.
 
 import type { ApiRule } from '../kubernetes/apiserver/index.js'
 import { machineOf } from '../runtime/actor/index.js'

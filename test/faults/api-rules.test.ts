@@ -1,4 +1,4 @@
-// The API keeps its promises, and the cluster converges, while rules with every effect hit users, watchers and components in the simulator.
+// Tests that the API keeps its guarantees and the simulated cluster converges while every kind of API rule hits its clients.
 
 import t from 'tap'
 import { find } from '../../actors/roster.js'

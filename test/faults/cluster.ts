@@ -1,4 +1,4 @@
-// A cluster as faults see it, and a host that only notes what it is asked for.
+// A fake cluster topology, and a host that only records what it is asked to do.
 
 import {
   type Act,

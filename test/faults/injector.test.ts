@@ -1,4 +1,4 @@
-// Injector: which faults are in force after which steps, and what the host is asked for.
+// Tests which faults the injector keeps active after each step, and what it asks the host to do.
 
 import t from 'tap'
 import { noConditions } from '../../lib/faults/index.js'
@@ -15,7 +15,7 @@ t.test('a fault ends on time, and another on the same link stays', async t => {
     targets: ['control-1', 'worker-1']
   })
   host.inject({ action: 'slow', targets: ['leader', 'worker-1'] })
-  t.match(host.inject({ ...cut, oneWay: true, for: '3s' }).done, /\nalso in force there: cut-1;/)
+  t.match(host.inject({ ...cut, oneWay: true, for: '3s' }).done, /\nalso active on this target: cut-1;/)
   host.pass(1_000)
   t.strictSame(cutsOf(host), ['control-1>worker-1'])
   host.pass(2_000)
@@ -131,14 +131,14 @@ t.test('a part of a fault is healed, and the rest stays', async t => {
   t.equal(host.inject({ action: 'heal', targets: ['control-0', 'worker-1'] }).done, 'healed control-0 and worker-1')
   t.strictSame(cutsOf(host), ['worker-1>control-1', 'control-1>worker-1'])
   t.equal(host.inject({ action: 'heal', targets: ['cut-1'] }).done, 'ended cut-1: cut worker-1 control-0,control-1')
-  t.equal(host.inject({ action: 'heal', targets: ['cut-1'] }).done, 'cut-1 has ended already')
+  t.equal(host.inject({ action: 'heal', targets: ['cut-1'] }).done, 'cut-1 has already ended')
   t.throws(() => host.inject({ action: 'heal', targets: ['cut-2'] }), /there is no fault cut-2/)
 })
 
 t.test('the wrong way of healing says what is left', async t => {
   const host = new NotingHost()
   host.inject({ action: 'pause', targets: ['scheduler'] })
-  t.match(host.inject({ action: 'heal', targets: ['scheduler'] }).done, /\nstill in force: pause-1; `kabuki chaos heal pause-1` ends it$/)
+  t.match(host.inject({ action: 'heal', targets: ['scheduler'] }).done, /\nstill active: pause-1; `kabuki chaos heal pause-1` ends it$/)
   t.equal(host.inject({ action: 'heal', targets: ['worker-1'] }).done, 'healed worker-1 and all others')
 })
 
@@ -162,15 +162,15 @@ t.test('an id of one’s own makes it safe to ask twice', async t => {
   const host = new NotingHost()
   const fault = { action: 'pause', targets: ['worker-1'], id: 'mine' }
   host.inject(fault)
-  t.match(host.inject(fault).done, /in force already/)
+  t.match(host.inject(fault).done, /already active/)
   t.equal(host.performed.length, 1)
-  t.throws(() => host.inject({ ...fault, targets: ['worker-2'] }), /another fault is in force as mine/)
+  t.throws(() => host.inject({ ...fault, targets: ['worker-2'] }), /another active fault has the id mine/)
 })
 
 t.test('at the limit only healing works', async t => {
   const host = new NotingHost()
   for (let at = 0; at < 1_000; at++) host.inject({ action: 'pause', targets: ['worker-1'] })
-  t.throws(() => host.inject({ action: 'pause', targets: ['worker-1'] }), /1000 faults are in force/)
+  t.throws(() => host.inject({ action: 'pause', targets: ['worker-1'] }), /1000 faults are active/)
   host.inject({ action: 'heal', all: true })
   t.strictSame([host.ids, host.conditions], [[], noConditions()])
 })

@@ -1,4 +1,4 @@
-// Names: every command that draws faults accepts the names of the catalogue, and the names that any of them has released.
+// Tests that every command that injects random faults accepts both the catalogue's names and all released names.
 
 import t from 'tap'
 import { catalogue, catalogueNamesOf, readFaultNames } from '../../lib/faults/index.js'
@@ -31,6 +31,6 @@ t.test('each name of power loss means power loss in each command', async t => {
 
 t.test('what a command cannot draw is rejected, with what it can', async t => {
   t.throws(() => read('cut,exhaust', workloads.kv.faults), /^not exhaust\. Use a list of kill, /)
-  t.throws(() => read('heal', liveFaultKinds), /^heal is no fault, it ends them/)
+  t.throws(() => read('heal', liveFaultKinds), /^heal is not a fault: it ends faults/)
   t.throws(() => read('constructor', liveFaultKinds), /^there is no fault "constructor"/)
 })

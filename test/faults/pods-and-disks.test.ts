@@ -1,4 +1,4 @@
-// The faults of pods and disks: what they come to, and what they refuse.
+// Tests the effects of pod and disk faults, and when they are rejected.
 
 import t from 'tap'
 import type { PartInfo, PodInfo } from '../../lib/faults/index.js'
@@ -40,16 +40,16 @@ t.test('a label stays a label, and a glob becomes names', async t => {
 t.test('what cannot have its effect is refused', async t => {
   const waiting = { name: 'c', probes: ['liveness'] as const, isInit: false, isRunning: false }
   const rows: [Partial<PodInfo>, object, RegExp][] = [
-    [{}, { action: 'fail-probe' }, /^pod\/web-0 has no readiness probe: give it one/],
+    [{}, { action: 'fail-probe' }, /^pod\/web-0 has no readiness probe: add one/],
     [{ containers: [waiting] }, { action: 'fail-probe', probe: 'startup' }, /has no startup probe: use --probe liveness$/],
     [{}, { action: 'crash', container: 'x' }, /^pod\/web-0 has no container "x": it has c$/],
-    [{ hasEnded: true }, { action: 'crash' }, /has ended/],
-    [{ containers: [waiting] }, { action: 'kill' }, /^pod\/web-0 does not run/],
-    [{ node: 'worker-4' }, { action: 'kill' }, /^the kubelet of worker-4 does not run/],
+    [{ hasEnded: true }, { action: 'crash' }, /has terminated/],
+    [{ containers: [waiting] }, { action: 'kill' }, /^pod\/web-0 is not running/],
+    [{ node: 'worker-4' }, { action: 'kill' }, /^the kubelet of worker-4 is not running/],
     [{}, { action: 'kill', power: true }, /has no power of its own/],
     [{}, { action: 'kill', stayDown: true }, /cannot be kept down/],
-    [{}, { action: 'kill', targets: ['worker-1'], container: 'c' }, /^--container is for pods/],
-    [{}, { action: 'fill-disk', targets: ['worker-1'] }, /^worker-1 keeps no member .*: name control-0, .*exhaust worker-1 disk/]
+    [{}, { action: 'kill', targets: ['worker-1'], container: 'c' }, /^--container applies to pods/],
+    [{}, { action: 'fill-disk', targets: ['worker-1'] }, /^worker-1 does not run a store member: name control-0, .*exhaust worker-1 disk/]
   ]
   for (const [pod, fault, message] of rows) t.throws(() => withPod(pod).inject({ targets: ['pod/web-0'], ...fault }), message)
 })
@@ -64,7 +64,7 @@ t.test('a corruption needs a whole majority beside it, or --accept-loss', async 
     ...['down', 'recovering', 'rejoining', 'learner'].map((third): [string, string, RegExp] => [
       `leader follower ${third}`,
       'control-1',
-      /wait until the others run and vote/
+      /wait until the others are running and voting/
     ])
   ]
   for (const [standings, target, message] of rows) {

@@ -1,4 +1,4 @@
-// readFault: both ways to write a fault, and the path of each thing that can be wrong with one.
+// Tests that readFault accepts both ways to write a fault, and reports the path of each invalid field.
 
 import t from 'tap'
 import { catalogue, type FieldPath, formatFault, optionsOf, readFault } from '../../lib/faults/index.js'
@@ -27,17 +27,17 @@ t.test('as people write it, as programs do, and as a command', async t => {
 t.test('what is wrong, and where', async t => {
   const kill = { action: 'kill', targets: ['a'] }
   const table: [unknown, FieldPath, RegExp][] = [
-    [null, [], /a fault is an object/],
+    [null, [], /a fault must be an object/],
     [{}, [], /needs an action: kill/],
     [{ action: 'constructor' }, ['action'], /there is no fault "constructor"/],
-    [{ action: 'kill' }, ['targets'], /kill what\?/],
+    [{ action: 'kill' }, ['targets'], /kill needs a target/],
     [{ action: 'kill', targets: 'a' }, ['targets'], /a list of names/],
     [{ action: 'kill', targets: ['a', 'b'] }, ['targets', 1], /one target at most/],
-    [{ action: 'cut', targets: ['a', 7] }, ['targets', 1], /cut what\?/],
-    [{ action: 'kill', targets: ['a,'] }, ['targets', 0], /is no target/],
+    [{ action: 'cut', targets: ['a', 7] }, ['targets', 1], /cut needs a target/],
+    [{ action: 'kill', targets: ['a,'] }, ['targets', 0], /is not a valid target/],
     [{ action: 'kill', targets: ['a'.repeat(5000)] }, ['targets', 0], /at most 4096 characters/],
     [{ action: 'kill', targets: ['pod/a,b'] }, ['targets', 0], /mixes pods/],
-    [{ action: 'kill', targets: ['pod/a=(b'] }, ['targets', 0], /no selector of labels/],
+    [{ action: 'kill', targets: ['pod/a=(b'] }, ['targets', 0], /not a valid label selector/],
     [{ action: 'cut', targets: ['pod/a'] }, ['targets', 0], /name the node/],
     [{ action: 'exhaust', targets: ['a', 'cpu'] }, ['targets', 1], /memory, disk, pids/],
     [{ ...kill, colour: 'red' }, ['colour'], /kill has no option colour: it has stayDown/],
@@ -46,9 +46,9 @@ t.test('what is wrong, and where', async t => {
     [{ ...kill, forMs: '10s' }, ['forMs'], /a number of milliseconds/],
     [{ ...kill, forMs: -1 }, ['forMs'], /a duration such as/],
     [{ ...kill, for: '30d' }, ['for'], /at most 24 days/],
-    [{ ...kill, for: '1s', forMs: 1 }, ['forMs'], /say the same/],
+    [{ ...kill, for: '1s', forMs: 1 }, ['forMs'], /are the same option/],
     [{ ...kill, power: 'yes' }, ['power'], /true or false/],
-    [{ ...kill, pick: '200%' }, ['pick'], /a share such as 50%/],
+    [{ ...kill, pick: '200%' }, ['pick'], /a percentage such as 50%/],
     [{ ...kill, seed: 1 }, ['seed'], /add pick/],
     [{ ...kill, id: 'a b' }, ['id'], /letters, digits/],
     [{ action: 'shutdown', targets: ['a'], graces: [null] }, ['graces'], /priorities with durations/],

@@ -1,6 +1,5 @@
-// Faults stack: after each drawn fault, heal or restart, the effects on both hosts are those of a simple model.
-//
-// The effects are what probes answer, and not what the injector lists. `SEED=7` runs one seed; KABUKI_LONG runs many more.
+// Tests that faults stack: after each random fault, heal or restart, the effects on both hosts match a simple model. Probes measure the
+// effects, independently of what the injector lists. `SEED=7` runs one seed, and KABUKI_LONG runs many more.
 
 import t from 'tap'
 import { bundle } from '../runtime/threads/bundle.js'

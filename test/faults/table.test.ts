@@ -1,4 +1,4 @@
-// The table of faults in the simulator. test/e2e/fault-table.test.ts runs it on threads.
+// Runs the table of faults in the simulator. test/e2e/fault-table.test.ts runs it on threads.
 
 import t from 'tap'
 import { catalogue } from '../../lib/faults/index.js'
@@ -54,7 +54,7 @@ function simulatedSubject(): Subject {
   }
 }
 
-/** Of each list a row has to have one. */
+/** A row must cover at least one target from each list. */
 const needed = {
   part: [[nodes], [components], [neededMembers]],
   'part or pod': [[nodes], [components], [neededMembers], [pods]],

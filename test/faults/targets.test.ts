@@ -1,4 +1,4 @@
-// Targets: what each way of naming them comes to, and what is said of those that are not there.
+// Tests what each form of target resolves to, and the errors for targets that do not exist.
 
 import t from 'tap'
 import { catalogue, kindNamed, type Takes } from '../../lib/faults/index.js'
@@ -73,8 +73,8 @@ t.test('a foreign node is hit only by its name, and only on its link to the API'
     if (takes.endsWith('pod')) t.throws(() => hit(name, 'pod/web-far'), /web-far is on far-1, whose kubelet runs outside/, name)
     t.throws(() => hit(name, 'far-1'), new RegExp(`^${name} cannot hit far-1`), name)
   }
-  t.throws(() => hit('cut', 'worker-1', 'far-1'), /only that to the API/)
-  t.throws(() => hit('cut', 'm1-worker-1'), /node of another kabuki/)
+  t.throws(() => hit('cut', 'worker-1', 'far-1'), /only the link from far-1 to the API/)
+  t.throws(() => hit('cut', 'm1-worker-1'), /belongs to another kabuki process/)
 })
 
 t.test('links: one way, to all others, between groups', async t => {
@@ -84,7 +84,7 @@ t.test('links: one way, to all others, between groups', async t => {
   t.equal(ways.length, 2 * 5 * 2)
   t.notOk(ways.includes('worker-1>worker-3'), 'a group stays whole')
   const many = { ...topology, machines: Array.from({ length: 500 }, (_, at) => ({ name: `worker-${at}`, isNode: true })) }
-  t.throws(() => hitOf('link', ['*', '*'], {}, many), /one fault takes 100000/)
+  t.throws(() => hitOf('link', ['*', '*'], {}, many), /the limit is 100000/)
 })
 
 t.test('a seed draws the same, in whichever order a host lists its parts', async t => {
@@ -105,21 +105,21 @@ t.test('what is not there gets the nearest that are', async t => {
     ['part', 'store:lead', /the nearest is store:leader/],
     ['part', 'worker-1/kublet', /the nearest are worker-1\/kubelet/],
     ['part', 'wroker-*', /nothing matches "wroker-\*": the nearest are worker-1/],
-    ['part', 'worker-4/*', /nothing that matches .* runs/],
+    ['part', 'worker-4/*', /nothing that matches .* is running/],
     ['part', 'apiserver', /is on 2 machines: name control-0\/apiserver, or '\*\/apiserver' for all/],
-    ['part', 'kubelet:leader', /no kubelet is elected/],
+    ['part', 'kubelet:leader', /kubelet has no leader election/],
     ['part', 'zone/c', /there is no zone "c": a, b/],
-    ['part', 'zone/a', /3 cannot be picked: zone\/a names 2/, { pick: 3 }],
+    ['part', 'zone/a', /cannot pick 3: zone\/a matches only 2/, { pick: 3 }],
     ['machine', 'worker-9', /there is no machine "worker-9"/],
-    ['machine', 'fabric', /on no machine that can fail/],
-    ['node', 'leader', /control-1 is no node/],
+    ['machine', 'fabric', /not on a machine that can fail/],
+    ['node', 'leader', /control-1 is not a node/],
     ['pod', 'pod/db-0', /there is no pod\/db-0: the nearest .*pod\/shop\/db-0/],
     ['pod', 'pod/app=wbe', /the nearest .*pod\/app=web/]
   ]
   for (const [takes, target, says, more] of table) t.throws(() => named(takes, target, more), says, target)
   t.throws(() => hitOf('link', ['worker-1', 'nobody']), { path: ['targets', 1] })
   const electing = { ...topology, parts: topology.parts.map(part => (part.leads === true ? { ...part, leads: false } : part)) }
-  t.throws(() => hitOf('part', ['leader'], {}, electing), /no store leads now/)
+  t.throws(() => hitOf('part', ['leader'], {}, electing), /no store leader now/)
 })
 
 t.test('a glob of many stars takes no time', async t => {

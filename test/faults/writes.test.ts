@@ -1,4 +1,4 @@
-// Which faults can keep a user from writing.
+// Tests which faults can block a user's writes.
 
 import t from 'tap'
 import { concernsWrites, readFault, writeDelayMs } from '../../lib/faults/index.js'

@@ -1,4 +1,4 @@
-// api: a rule for the requests or watches of one client: who, what, when, and one effect (docs/reference/api-faults.md).
+// The `api` fault is a rule that applies one effect to matching API requests or watches (docs/reference/api-faults.md).
 
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import { type KindNames, names, ownGroup } from '../../kubernetes/names/index.js'
@@ -10,12 +10,12 @@ import { namesOf, untilOf } from '../words.js'
 export interface ApiOptions {
   readonly user?: string
   readonly group?: string
-  /** Several with commas between. */
+  /** A comma-separated list. */
   readonly verb?: string
-  /** Several with commas between; one with `-` before it is left out. */
+  /** A comma-separated list. A leading `-` excludes a resource. */
   readonly resource?: string
   readonly namespace?: string
-  /** It may have `*` and `?`. */
+  /** May contain `*` and `?`. */
   readonly name?: string
   /** Only writes that change something. */
   readonly changes?: boolean
@@ -46,7 +46,7 @@ const verbs = ['get', 'list', 'watch', ...writes]
 /** These send the API no requests. */
 const silentRoles = ['store', 'etcd', 'etcd-storage', 'apiserver', 'containers', 'container', 'runc']
 
-/** Without 409 and 403: a checker takes the one for a broken promise, and users give up on the other. */
+/** 409 and 403 are omitted: the checker would report a 409 as a violation, and clients give up after a 403. */
 const drawnEffects: readonly ApiOptions[] = [
   ...[429, 500, 503].map(fail => ({ fail })),
   { loseAnswer: true },
@@ -67,24 +67,24 @@ export const api: FaultKind<'api', ApiOptions> = {
   counts: true,
   reachesForeign: true,
   options: {
-    user: text('user', 'only what this user asks'),
-    group: text('group', 'only what users of this group ask'),
-    verb: text('verb', 'only this verb, or several: update,patch'),
-    resource: text('resource', 'only these resources: pods, deployments.apps, pods/status; all but some: -leases,-events'),
+    user: text('user', 'only requests from this user'),
+    group: text('group', 'only requests from this group'),
+    verb: text('verb', 'only these verbs, such as update,patch'),
+    resource: text('resource', 'only these resources: pods, deployments.apps, pods/status; to exclude: -leases,-events'),
     namespace: text('namespace', 'only requests in this namespace'),
-    name: text('name', 'only requests for the object of this name, which may have * and ?'),
+    name: text('name', 'only objects with this name; * and ? are wildcards'),
     changes: { type: 'flag', flag: 'changes', help: 'only writes that change something' },
-    nth: { type: 'integer', flag: 'nth', help: 'only the nth that matches; with --times, from that one on', min: 1, max: countMax },
-    times: { type: 'integer', flag: 'times', help: 'fire only so often', min: 1, max: countMax },
-    share: { type: 'share', flag: 'share', help: 'fire on this share, drawn by --seed' },
-    seed: { type: 'integer', flag: 'seed', help: 'the same seed draws the same share', min: 0, max: 2 ** 32 - 1 },
-    fail: { type: 'integer', flag: 'fail', help: `store nothing, and answer ${codes.join(', ')}`, min: 400, max: 599 },
+    nth: { type: 'integer', flag: 'nth', help: 'only the nth match; with --times, start at that match', min: 1, max: countMax },
+    times: { type: 'integer', flag: 'times', help: 'fire at most this many times', min: 1, max: countMax },
+    share: { type: 'share', flag: 'share', help: 'fire on this fraction of the matches, chosen at random' },
+    seed: { type: 'integer', flag: 'seed', help: 'seed for the choice of --share', min: 0, max: 2 ** 32 - 1 },
+    fail: { type: 'integer', flag: 'fail', help: `store nothing, and respond with one of ${codes.join(', ')}`, min: 400, max: 599 },
     retryAfterMs: { type: 'duration', flag: 'retry-after', help: 'the Retry-After of a 429 (1s) or a 503', min: 1_000, max: delayMsMax },
-    loseAnswer: { type: 'flag', flag: 'lose-answer', help: 'store it, and answer 504' },
-    reset: { type: 'flag', flag: 'reset', help: 'store it, and reset the connection' },
-    delayMs: { type: 'duration', flag: 'delay', help: 'serve it that much later; with --watch hold, each event', min: 1, max: delayMsMax },
-    hold: { type: 'choice', flag: 'hold', help: 'hold it before or after the commit, until `release`', choices: ['before', 'after'] },
-    watch: { type: 'choice', flag: 'watch', help: 'what befalls watches', choices: [...watchEffects, 'gap'] },
+    loseAnswer: { type: 'flag', flag: 'lose-answer', help: 'store the write, then respond with 504' },
+    reset: { type: 'flag', flag: 'reset', help: 'store the write, then reset the connection' },
+    delayMs: { type: 'duration', flag: 'delay', help: 'delay each request, or each event with --watch hold', min: 1, max: delayMsMax },
+    hold: { type: 'choice', flag: 'hold', help: 'hold requests before or after the commit, until `release`', choices: ['before', 'after'] },
+    watch: { type: 'choice', flag: 'watch', help: 'what to do to watches', choices: [...watchEffects, 'gap'] },
     before: { type: 'integer', flag: 'before', help: 'with --watch expire: only watches from an older revision', min: 1, max: revisionMax },
     stale: { type: 'integer', flag: 'stale', help: 'lists with resourceVersion=0 lack the last n changes', min: 1, max: 1024 },
     asOf: { type: 'integer', flag: 'as-of', help: 'lists with resourceVersion=0 show the state at this revision', min: 1, max: revisionMax }
@@ -98,7 +98,7 @@ export const api: FaultKind<'api', ApiOptions> = {
   refusal({ hit }, { parts }) {
     const asks = (name: string): boolean => parts.some(({ address, role }) => address === name && !silentRoles.includes(role))
     const silent = hit.parts.find(({ kind, name }) => kind !== 'machine' && !asks(name))
-    return silent && `${silent.name} is no client of the API: name a machine, a controller, a scheduler or a kubelet, or use --user`
+    return silent && `${silent.name} is not an API client: name a machine, a controller, a scheduler or a kubelet, or use --user`
   },
   impose(conditions, { id, fault, hit }) {
     const { user, group, verb, resource, namespace, name, changes, nth, times, share, seed } = fault
@@ -132,16 +132,16 @@ function checkEffect(fault: ApiFault): void {
   const [first, second] = Object.entries(all).flatMap(([flag, value]) => (value === undefined ? [] : [flag]))
   if (first === undefined) throw new FaultError('api needs an effect: --fail, --lose-answer, --reset, --delay, --hold, --watch or --stale')
   if (second !== undefined)
-    throw new FaultError(`a rule has one effect: make one for --${first} and one for --${second}`, [camelCase(second)])
+    throw new FaultError(`a rule has one effect: create one rule for --${first} and one for --${second}`, [camelCase(second)])
   if (fail !== undefined && !codes.includes(fail)) throw new FaultError(`fail: expected one of ${codes.join(', ')}`, ['fail'])
   if (retryAfterMs !== undefined && fail !== 429 && fail !== 503)
-    throw new FaultError('--retry-after goes with --fail 429 or --fail 503', ['retryAfter'])
+    throw new FaultError('--retry-after requires --fail 429 or --fail 503', ['retryAfter'])
   if ((retryAfterMs ?? 0) % 1_000 !== 0) throw new FaultError('retryAfter: expected whole seconds', ['retryAfter'])
-  if (fault.before !== undefined && watch !== 'expire') throw new FaultError('--before goes with --watch expire', ['before'])
+  if (fault.before !== undefined && watch !== 'expire') throw new FaultError('--before requires --watch expire', ['before'])
   if (fault.changes === true && (watch ?? stale ?? asOf) !== undefined)
-    throw new FaultError(`--changes is about writes, and --${first} is not: leave one out`, ['changes'])
+    throw new FaultError(`--changes applies to writes, but --${first} does not: remove one`, ['changes'])
   if (seed !== undefined && share === undefined && pick === undefined)
-    throw new FaultError('a seed draws only a share: add --share, or leave the seed out', ['seed'])
+    throw new FaultError('--seed has no effect without --share: add --share, or remove --seed', ['seed'])
 }
 
 /** A rule that could never fire on one of its verbs is a mistake. */
@@ -153,7 +153,7 @@ function checkVerbs(fault: ApiFault): void {
     (fault.fail === 409 || fault.changes === true ? writes : verbs.filter(verb => !isAnswered || verb !== 'watch'))
   for (const verb of fault.verb?.split(',') ?? []) {
     if (!verbs.includes(verb)) throw new FaultError(`verb: expected ${verbs.join(', ')}`, ['verb'])
-    if (!possible.includes(verb)) throw new FaultError(`that effect cannot befall a ${verb}, only: ${possible.join(', ')}`, ['verb'])
+    if (!possible.includes(verb)) throw new FaultError(`this effect does not apply to ${verb}, only to: ${possible.join(', ')}`, ['verb'])
   }
 }
 
@@ -164,14 +164,14 @@ function checkResource(given: string, namespace: string | undefined): void {
   }
   const [, plural = '', group] = /^([\w-]+)(?:\.([a-z0-9.-]+))?(?:\/(?:[a-z]+|\*))?$/.exec(given) ?? []
   if (group === ownGroup || (group === undefined && ['faults', 'actors'].includes(plural)))
-    refuse(`no rule hits the group ${ownGroup}, by which rules are ended`)
+    refuse(`rules cannot match the group ${ownGroup}, which is needed to end them`)
   const kinds = (Object.values(names) as KindNames[]).filter(kind => group === undefined || kind.group === group)
   const known = kinds.find(kind => kind.plural === plural)
   const word = plural.toLowerCase()
   const meant = kinds.find(kind => [kind.plural, kind.kind.toLowerCase(), ...kind.shortNames].includes(word))
   if (known === undefined && meant !== undefined) refuse(`resource: expected the plural, as in RBAC: ${meant.plural}`)
-  if (plural === '' || plural !== word) refuse('resource: expected a plural in small letters: pods, deployments.apps, pods/status')
-  if (known?.namespaced === false && plural !== 'namespaces' && namespace !== undefined) refuse(`${plural} have no namespace`, 'namespace')
+  if (plural === '' || plural !== word) refuse('resource: expected a lower-case plural: pods, deployments.apps, pods/status')
+  if (known?.namespaced === false && plural !== 'namespaces' && namespace !== undefined) refuse(`${plural} are not namespaced`, 'namespace')
 }
 
 // Words ----------------------------------------------------------------------------------------------
@@ -182,10 +182,10 @@ function subjectOf(fault: ApiFault): string {
   const one = watch !== undefined ? 'watch' : effectOf(fault).is === 'stale' ? 'list' : fault.changes === true ? 'change' : 'request'
   const many = one === 'watch' ? 'watches' : `${one}s`
   const counted = times === undefined ? many : times === 1 ? `one ${one}` : `${times} ${many}`
-  const which = nth === undefined ? counted : times === undefined ? `${one} ${nth}` : `${counted} from number ${nth} on`
+  const which = nth === undefined ? counted : times === undefined ? `${one} ${nth}` : `${counted} starting at number ${nth}`
   const what = [verb, resource, name, namespace && `in ${namespace}`, before && `from before revision ${before}`].filter(Boolean).join(' ')
   const who = [user, group && `the group ${group}`, namesOf(targets)].filter(Boolean).join(' and ') || 'everybody'
-  return `${which}${what && ` (${what})`} of ${who}${share === undefined ? '' : `, by a chance of ${percent(share)},`}`
+  return `${which}${what && ` (${what})`} of ${who}${share === undefined ? '' : `, with a probability of ${percent(share)},`}`
 }
 
 const watchWords = {

@@ -1,4 +1,4 @@
-// Clock limits: how far a fault may set a machine's clock off.
+// Limits on how far a fault may change a machine's clock.
 
 /** Ten years: enough to see any certificate expire. */
 export const offMsMax = 3650 * 86_400_000

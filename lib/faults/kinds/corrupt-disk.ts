@@ -1,7 +1,7 @@
-// corrupt-disk: damages the log of a store member. Damage shows only when the log is read, so the member is killed too; with `forMs` it stays
-// down that long. No heal takes damage back: the member finds it, and fetches the state of the others (docs/reference/store.md).
+// The `corrupt-disk` fault damages a store member's log. Damage only shows when the log is read, so the member is also killed, and stays
+// down for `forMs`. Healing does not undo it: the member detects it and fetches the others' state (docs/reference/store.md).
 //
-// Guarantee: without `acceptLoss` it is done only while a majority of all members is whole without those that it hits.
+// Guarantee: without `acceptLoss`, the fault is rejected unless the other intact members form a majority.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
@@ -15,7 +15,7 @@ export const corruptDisk: FaultKind<'corrupt-disk', { readonly acceptLoss?: bool
   summary: 'damage the log of a store member, and restart the member',
   takes: 'machine',
   isExclusive: true,
-  options: { acceptLoss: { type: 'flag', flag: 'accept-loss', help: 'also if the store may lose its data for good' } },
+  options: { acceptLoss: { type: 'flag', flag: 'accept-loss', help: 'proceed even if the store may lose data permanently' } },
   draws: { role: 'store' },
   refusal: (aimed, topology) =>
     diskRefusal(aimed, topology) ?? (aimed.fault.acceptLoss === true ? undefined : lossRefusal(aimed, topology)),
@@ -29,8 +29,8 @@ export const corruptDisk: FaultKind<'corrupt-disk', { readonly acceptLoss?: bool
     ]),
   done(aimed) {
     const { forMs, acceptLoss } = aimed.fault
-    const when = forMs === undefined ? 'restarts' : `comes back in ${formatDuration(forMs)}`
-    const unless = acceptLoss === true ? ',\nif a majority is whole; if not, only a backup helps' : ''
+    const when = forMs === undefined ? 'restarts' : `restarts in ${formatDuration(forMs)}`
+    const unless = acceptLoss === true ? ',\nif a majority is intact; otherwise you need a backup' : ''
     return `corrupted ${diskOf(aimed)}\nits member ${when}, finds the damage and rejoins from the others${unless}`
   },
   sentence: ({ targets: [target] }) => `You corrupt the disk of ${target}`
@@ -44,7 +44,11 @@ function lossRefusal({ hit }: Aimed, topology: Topology): string | undefined {
   const whole = members.filter(member => isWhole(member) && !hit.machines.includes(machineOf(member.address))).length
   if (2 * whole > members.length) return undefined
   const canWait = 2 * (members.length - hit.machines.length) > members.length
-  const instead = canWait ? 'wait until the others run and vote' : members.length < 3 ? 'start a cluster with --stores 3' : 'name fewer'
-  const why = members.length === 1 ? 'it is the only member' : `${whole} of ${members.length} members would be known to be whole`
-  return `the store could lose acknowledged writes for good, since ${why}: ${instead}, or add --accept-loss`
+  const instead = canWait
+    ? 'wait until the others are running and voting'
+    : members.length < 3
+      ? 'start a cluster with --stores 3'
+      : 'name fewer members'
+  const why = members.length === 1 ? 'it is the only member' : `only ${whole} of ${members.length} members would be known to be intact`
+  return `the store could lose acknowledged writes permanently, because ${why}: ${instead}, or add --accept-loss`
 }

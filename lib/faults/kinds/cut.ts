@@ -1,4 +1,4 @@
-// cut: nothing passes between machines, and nobody is told, as when a cable is cut.
+// The `cut` fault silently drops all traffic between machines, like a cut cable.
 
 import type { FaultKind } from '../kind.js'
 import { between, forOf, sidesOf } from '../words.js'
@@ -15,11 +15,11 @@ export const cut: FaultKind<'cut', { readonly oneWay?: boolean }> = {
   },
   done({ fault, hit }) {
     const [one, other] = sidesOf(hit)
-    return `${fault.oneWay === true ? `cut the way from ${one} to ${other}` : `cut ${one} off from ${other}`}${forOf(fault)}`
+    return `${fault.oneWay === true ? `cut traffic from ${one} to ${other}` : `cut ${one} off from ${other}`}${forOf(fault)}`
   },
   sentence(fault) {
     const [one, other] = fault.targets
-    if (fault.oneWay === true) return `You cut the way from ${one} to ${other ?? 'all others'}`
+    if (fault.oneWay === true) return `You cut traffic from ${one} to ${other ?? 'all others'}`
     return other === undefined ? `You cut ${one} off from all others` : `You cut the link between ${between(fault)}`
   }
 }

@@ -1,4 +1,4 @@
-// DiskOptions: what the faults of disks have in common. They hit what a member of the store keeps, and not the volumes of pods.
+// Code shared by the disk faults. They affect a store member's data, not the volumes of pods.
 
 import { type DiskCondition, machineOf } from '../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
@@ -20,7 +20,7 @@ export function diskRefusal({ hit }: Aimed, topology: Topology): string | undefi
     ...(keepers.length > 0 ? [`name ${namesOf(keepers)}`] : []),
     ...(isNode ? [`use \`kabuki chaos exhaust ${other} disk\``] : [])
   ]
-  return `${other} keeps no member of the store on its disk${choices.length > 0 ? ': ' : ''}${choices.join('; or ')}`
+  return `${other} does not run a store member${choices.length > 0 ? ': ' : ''}${choices.join('; or ')}`
 }
 
 export function imposeOnDisks({ disks }: Conditions, { hit }: Aimed, add: (earlier: DiskCondition) => DiskCondition): void {

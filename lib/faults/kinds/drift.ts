@@ -1,4 +1,4 @@
-// drift: the clocks of a machine run too fast or too slowly, and with them all its timers and deadlines.
+// The `drift` fault makes a machine's clocks run fast or slow, along with all its timers and deadlines.
 
 import { getOwn, setOwn } from '../../runtime/std/index.js'
 import { clamped } from '../conditions.js'
@@ -11,9 +11,11 @@ export const drift: FaultKind<'drift', { readonly rate: number }> = {
   name: 'drift',
   summary: 'make the clock and the timers of a machine run fast or slow',
   takes: 'machine',
-  options: { rate: { type: 'number', flag: 'rate', help: '2 is twice as fast, 0.5 half', min: rateMin, max: rateMax, isRequired: true } },
+  options: {
+    rate: { type: 'number', flag: 'rate', help: '2 is twice as fast, 0.5 is half as fast', min: rateMin, max: rateMax, isRequired: true }
+  },
   check({ rate }) {
-    if (rate === 1) throw new FaultError('a rate of 1 changes nothing: `kabuki chaos heal` sets a clock right', ['rate'])
+    if (rate === 1) throw new FaultError('a rate of 1 changes nothing: `kabuki chaos heal` resets a clock', ['rate'])
   },
   draws: { options: [0.2, 0.5, 2, 5].map(rate => ({ rate })) },
   impose({ clocks }, { fault: { rate }, hit }) {

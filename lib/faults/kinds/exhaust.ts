@@ -1,4 +1,4 @@
-// exhaust: something else on a node takes what is left of a resource, and its kubelet has to deal with that.
+// The `exhaust` fault simulates another process using up a resource on a node, so that the kubelet has to react.
 
 import type { StarvedResource } from '../../kubernetes/kubelet/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
@@ -22,5 +22,5 @@ export const exhaust: FaultKind<'exhaust'> = {
     })
     return linesOf(lines)
   },
-  sentence: ({ targets: [machine, resource] }) => `You take the last ${resource} of ${machine}`
+  sentence: ({ targets: [machine, resource] }) => `You use up the ${resource} of ${machine}`
 }

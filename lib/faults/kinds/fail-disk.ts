@@ -1,4 +1,4 @@
-// fail-disk: the syncs of a store member fail with an I/O error. A save that fails ends the member, and its supervisor starts it again.
+// The `fail-disk` fault makes a store member's syncs fail with an I/O error. The member exits, and its supervisor restarts it.
 
 import { eitherShare } from '../conditions.js'
 import type { FaultKind } from '../kind.js'
@@ -8,9 +8,9 @@ import { diskOf, diskRefusal, imposeOnDisks } from './disk-options.js'
 
 export const failDisk: FaultKind<'fail-disk', { readonly share: number }> = {
   name: 'fail-disk',
-  summary: 'make the syncs of a store member fail',
+  summary: 'make the disk syncs of a store member fail',
   takes: 'machine',
-  options: { share: { type: 'share', flag: 'share', help: 'how many of them fail', default: 1 } },
+  options: { share: { type: 'share', flag: 'share', help: 'the fraction of syncs that fail', default: 1 } },
   draws: { role: 'store', options: [{ share: 0.1 }, { share: 1 }] },
   refusal: diskRefusal,
   impose: (conditions, aimed) =>

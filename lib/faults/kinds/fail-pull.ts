@@ -1,4 +1,4 @@
-// fail-pull: no node has the images of a pod, and their registry is down. As in such an outage, what runs goes on until it has to start anew.
+// The `fail-pull` fault simulates a registry outage with no cached images. Running containers are unaffected until they restart.
 
 import type { FaultKind } from '../kind.js'
 import { untilOf } from '../words.js'
@@ -6,7 +6,7 @@ import { container, containersMeant, imposeOnPods, type OfContainer, podsRefusal
 
 export const failPull: FaultKind<'fail-pull', OfContainer> = {
   name: 'fail-pull',
-  summary: 'make the image pulls of pods fail, also of pods yet to come',
+  summary: 'make image pulls fail, for existing and future pods',
   takes: 'future pod',
   options: { container },
   refusal: podsRefusal,
@@ -14,7 +14,7 @@ export const failPull: FaultKind<'fail-pull', OfContainer> = {
   done(aimed) {
     const { pods } = aimed.hit
     const runs = pods.some(pod => containersMeant(pod, aimed.fault).some(({ isRunning }) => isRunning))
-    const note = runs ? '\nwhat runs goes on: roll it out or kill the pod to make it pull' : ''
+    const note = runs ? '\nrunning containers are not affected: roll out or kill the pod to force a pull' : ''
     return `${whomOf(aimed)} fails to pull ${untilOf(aimed)}${pods.length === 0 ? '\nthere is no such pod yet' : note}`
   },
   sentence: ({ targets: [target] }) => `You make ${target} fail to pull its images`

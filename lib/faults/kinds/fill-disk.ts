@@ -1,4 +1,4 @@
-// fill-disk: a store member gets no more space. It raises the alarm NOSPACE, and hands over if it leads.
+// The `fill-disk` fault leaves a store member no free space. The member raises the NOSPACE alarm and gives up leadership.
 
 import type { FaultKind } from '../kind.js'
 import { untilOf } from '../words.js'

@@ -1,4 +1,4 @@
-// heal: ends conditions, one fault by its id, or everything (mending.ts).
+// `heal` ends the faults on a target, one fault by its id, or all faults (mending.ts).
 
 import { FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
@@ -6,11 +6,11 @@ import { between } from '../words.js'
 
 export const heal: FaultKind<'heal', { readonly all?: boolean }> = {
   name: 'heal',
-  summary: 'end faults; what is down or paused only by its id, or with --all',
+  summary: 'end faults; a kill or pause needs its id or --all',
   takes: 'link',
   mends: true,
   reachesForeign: true,
-  options: { all: { type: 'flag', flag: 'all', help: 'end every fault: also start what is down, and let go on what is paused' } },
+  options: { all: { type: 'flag', flag: 'all', help: 'end every fault, including kills and pauses' } },
   check({ all, targets }) {
     if (all === true && targets.length > 0) throw new FaultError('heal takes a target or --all, not both', ['all'])
   },

@@ -1,6 +1,5 @@
-// kill: a part dies at once. What is killed comes back by its supervisor, unless it is to stay down.
-//
-// Of a pod the containers that run get SIGKILL. Their kubelet starts them again, so to kill them for a time is to kill each new one too.
+// The `kill` fault stops a machine, thread or actor immediately. Its supervisor restarts it unless it must stay down. For a pod, the
+// running containers get SIGKILL. The kubelet restarts them, so a kill with a duration also kills each new container.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Act } from '../host.js'
@@ -16,21 +15,21 @@ export interface KillOptions extends OfContainer {
 }
 
 const killedCode = 137 // 128 and the number of SIGKILL.
-/** After a loss of power. Longer than the store waits for its leader, as every real boot is. */
+/** Boot time after a power loss. Like a real boot, it is longer than the store's election timeout. */
 const bootMs = 1_000
 
 export const kill: FaultKind<'kill', KillOptions> = {
   name: 'kill',
-  summary: 'end it at once; its supervisor or kubelet brings it back',
+  summary: 'kill the target; its supervisor or kubelet restarts it',
   takes: 'part or pod',
   options: {
-    stayDown: { type: 'flag', flag: 'stay-down', help: 'bring it back only on `chaos resume`' },
-    power: { type: 'flag', flag: 'power', help: 'cut its power: nobody is told, and what its disk had not synced is lost' },
+    stayDown: { type: 'flag', flag: 'stay-down', help: 'keep it down until `chaos resume`' },
+    power: { type: 'flag', flag: 'power', help: 'cut its power: peers are not notified, and unsynced data is lost' },
     container
   },
   refusal(aimed, topology) {
     if (aimed.hit.pods.length > 0) return podsRefusal(aimed) ?? refusalToKillPods(aimed, topology)
-    return aimed.fault.container === undefined ? undefined : `--container is for pods, and ${aimed.fault.targets[0]} is none`
+    return aimed.fault.container === undefined ? undefined : `--container applies to pods, and ${aimed.fault.targets[0]} is not a pod`
   },
   lasts: aimed => isKeptFromRunning(aimed) || aimed.fault.stayDown === true || downMsOf(aimed.fault) !== undefined,
   holds: ({ hit }) => (hit.parts.length === 0 ? undefined : hit.parts.map(({ name }) => name)),
@@ -58,7 +57,7 @@ export const kill: FaultKind<'kill', KillOptions> = {
   sentence: ({ targets: [target], power }) => (power === true ? `You cut the power of ${target}` : `You kill ${target}`)
 }
 
-/** Undefined: it is not kept down, or it is until it is resumed. */
+/** Undefined if the target restarts at once, or stays down until it is resumed. */
 export function downMsOf({ stayDown, forMs, power }: KillOptions & { readonly forMs?: number | undefined }): number | undefined {
   return stayDown === true ? undefined : (forMs ?? (power === true ? bootMs : undefined))
 }
@@ -73,13 +72,13 @@ const runningOf = ({ fault, hit }: Aimed<KillOptions>): readonly PodInfo[] =>
 function refusalToKillPods(aimed: Aimed<KillOptions>, { parts }: Topology): string | undefined {
   const whom = whomOf(aimed)
   if (aimed.fault.power === true) return `${whom} has no power of its own: name its node`
-  if (aimed.fault.stayDown === true) return `${whom} cannot be kept down, since its kubelet starts it again: use --for, or make it crash`
+  if (aimed.fault.stayDown === true) return `${whom} cannot be kept down, because its kubelet restarts it: use --for, or the crash fault`
   if (isKeptFromRunning(aimed)) return undefined
   const pods = runningOf(aimed)
-  if (pods.length === 0) return `${whom} does not run: \`kubectl describe pod\` says why`
+  if (pods.length === 0) return `${whom} is not running: \`kubectl describe pod\` shows why`
   const running = new Set(parts.flatMap(({ address, state }) => (state === 'running' ? [address] : [])))
   const node = pods.find(({ node }) => !running.has(`${node}/kubelet`))?.node
   return node === undefined
     ? undefined
-    : `the kubelet of ${node} does not run, so it cannot kill ${whom}: \`kabuki chaos resume ${node}\` first`
+    : `the kubelet of ${node} is not running, so it cannot kill ${whom}: \`kabuki chaos resume ${node}\` first`
 }

@@ -1,4 +1,4 @@
-// Link options: what all faults of links take, and what those have in common that hit a share of the messages.
+// Options shared by the link faults, and the common code of those that hit a fraction of the messages.
 
 import { eitherShare } from '../conditions.js'
 import type { FaultBase } from '../fault.js'
@@ -10,7 +10,7 @@ export interface OneWay {
   readonly oneWay?: boolean
 }
 
-export const oneWay: FaultOption = { type: 'flag', flag: 'one-way', help: 'only what the first sends; the way back stays whole' }
+export const oneWay: FaultOption = { type: 'flag', flag: 'one-way', help: 'affect only traffic from the first machine to the other' }
 
 export type ShareOptions = { readonly share: number } & OneWay
 
@@ -20,11 +20,11 @@ export function byChance(field: 'loss' | 'duplicate' | 'reorder', fate: string):
     `${percent(share)} of the messages ${oneWay === true ? `from ${one} to` : `between ${one} and`} ${other}`
   return {
     takes: 'link',
-    options: { share: { type: 'share', flag: 'share', help: `how many are ${fate}`, default: 0.1 }, oneWay },
+    options: { share: { type: 'share', flag: 'share', help: `the fraction of messages that are ${fate}`, default: 0.1 }, oneWay },
     impose({ links }, { fault, hit }) {
       for (const way of hit.ways) links[way] = { ...links[way], [field]: eitherShare(links[way]?.[field], fault.share) }
     },
     done: aimed => `${which(aimed.fault, sidesOf(aimed.hit))} are ${fate} ${untilOf(aimed)}`,
-    sentence: fault => `You have ${which(fault, fault.targets)} ${fate}`
+    sentence: fault => `You cause ${which(fault, fault.targets)} to be ${fate}`
   }
 }

@@ -1,10 +1,10 @@
-// lose: a share of the messages and datagrams between machines never arrives. TCP sends again, and so gets slow.
+// The `lose` fault drops a fraction of the messages and datagrams between machines. TCP retransmits, and so slows down.
 
 import type { FaultKind } from '../kind.js'
 import { byChance, type ShareOptions } from './link-options.js'
 
 export const lose: FaultKind<'lose', ShareOptions> = {
   name: 'lose',
-  summary: 'lose a share of what machines send each other',
+  summary: 'drop some of the messages between machines',
   ...byChance('loss', 'lost')
 }

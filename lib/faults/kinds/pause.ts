@@ -1,11 +1,11 @@
-// pause: a part stands still, as a process that hangs, and later goes on where it was.
+// The `pause` fault freezes a machine, thread or actor like a hung process. It later continues where it stopped.
 
 import type { FaultKind } from '../kind.js'
 import { addEffect } from '../part-conditions.js'
 
 export const pause: FaultKind<'pause'> = {
   name: 'pause',
-  summary: 'hold it still',
+  summary: 'freeze the target, like a hung process',
   takes: 'part',
   options: {},
   holds: ({ hit }) => hit.parts.map(({ name }) => name),

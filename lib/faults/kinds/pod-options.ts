@@ -1,4 +1,4 @@
-// PodOptions: what the faults of pods have in common.
+// Code shared by the pod faults.
 
 import type { PodChoice, PodEffect } from '../../kubernetes/kubelet/index.js'
 import type { Conditions } from '../conditions.js'
@@ -11,7 +11,7 @@ export interface OfContainer {
   readonly container?: string
 }
 
-export const container: FaultOption = { type: 'text', flag: 'container', help: 'only the container of that name in each pod' }
+export const container: FaultOption = { type: 'text', flag: 'container', help: 'only the container with this name in each pod' }
 
 export const containersMeant = ({ containers }: PodInfo, { container }: OfContainer): readonly ContainerInfo[] =>
   containers.filter(({ name }) => (container ?? name) === name)
@@ -31,7 +31,7 @@ export function podsRefusal({ fault, hit }: Aimed<OfContainer>): string | undefi
   if (pods.length === 0) return undefined
   const whom = whomOf({ id: '', fault: { action: fault.action, targets: fault.targets }, hit })
   if (selections.every(({ name }) => name !== undefined) && pods.every(({ hasEnded }) => hasEnded === true))
-    return `${whom} has ended, and none of its containers starts again`
+    return `${whom} has terminated, and its containers will not restart`
   if (pods.some(pod => containersMeant(pod, fault).length > 0)) return undefined
   const names = new Set(pods.flatMap(({ containers }) => containers.map(({ name }) => name)))
   return `${whom} has no container ${JSON.stringify(fault.container)}: it has ${namesOf([...names])}`

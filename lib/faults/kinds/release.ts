@@ -1,10 +1,10 @@
-// release: lets go of the requests and watches that rules of the API hold. The rules stay in force (mending.ts).
+// `release` lets the requests and watches that API rules hold continue. The rules stay active (mending.ts).
 
 import type { FaultKind } from '../kind.js'
 
 export const release: FaultKind<'release'> = {
   name: 'release',
-  summary: 'let go of what a rule of the API holds now, or what all do',
+  summary: 'release the requests and watches that API rules are holding',
   takes: 'rule',
   mends: true,
   options: {},

@@ -1,10 +1,10 @@
-// reorder: a share of the messages and datagrams between machines is overtaken by later ones. TCP hides it.
+// The `reorder` fault lets later messages and datagrams overtake a fraction of the earlier ones. TCP hides the reordering.
 
 import type { FaultKind } from '../kind.js'
 import { byChance, type ShareOptions } from './link-options.js'
 
 export const reorder: FaultKind<'reorder', ShareOptions> = {
   name: 'reorder',
-  summary: 'deliver a share of the messages between machines out of order',
+  summary: 'deliver some of the messages between machines out of order',
   ...byChance('reorder', 'reordered')
 }

@@ -1,12 +1,12 @@
-// resume: what is paused goes on, and what was to stay down starts again (mending.ts).
+// `resume` unpauses a target, or restarts one that was kept down (mending.ts).
 
 import type { FaultKind } from '../kind.js'
 
 export const resume: FaultKind<'resume'> = {
   name: 'resume',
-  summary: 'let it go on, or start it again if it was to stay down',
+  summary: 'unpause the target, or restart it if it was kept down',
   takes: 'part',
   mends: true,
   options: {},
-  sentence: ({ targets: [target = 'everything'] }) => `You let ${target} go on`
+  sentence: ({ targets: [target = 'everything'] }) => `You resume ${target}`
 }

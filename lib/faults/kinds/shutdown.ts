@@ -1,6 +1,5 @@
-// shutdown: a node ends its pods by their priority, and then goes off.
-//
-// `hit.machines` has the nodes that are still ending their pods. When one is off, the injector moves it to `hit.parts` and `hit.held`.
+// The `shutdown` fault makes a node terminate its pods in priority order and then power off. `hit.machines` lists the nodes that are still
+// terminating pods. Once a node is off, the injector moves it to `hit.parts` and `hit.held`.
 
 import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
 import { formatDuration, getOwn, parseDuration, setOwn } from '../../runtime/std/index.js'
@@ -20,14 +19,14 @@ const secondsMax = 86_400
 
 export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly ShutdownGrace[] }> = {
   name: 'shutdown',
-  summary: 'shut a node down gracefully: its pods end first, by priority',
+  summary: 'shut a node down gracefully: its pods terminate first, by priority',
   takes: 'node',
   options: {
     graces: {
       type: 'other',
       flag: 'grace',
       placeholder: 'times',
-      help: 'how long pods have to end, from which priority on; default: 0=20s,2000000000=10s',
+      help: 'grace periods by minimum pod priority; default: 0=20s,2000000000=10s',
       read: readGraces,
       format: (graces: readonly ShutdownGrace[]) => graces.map(({ priority, seconds }) => `${priority}=${seconds}s`).join(',')
     }
@@ -41,7 +40,7 @@ export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly Shutdo
   done({ fault: { graces = gracesDefault, forMs }, hit }) {
     const lines = hit.machines.map(machine => {
       const back = forMs === undefined ? `until \`kabuki chaos resume ${machine}\`` : `for ${formatDuration(forMs)}`
-      return `shutting down ${machine}: its pods have ${secondsOf(graces)} s to end, then it stays down ${back}`
+      return `shutting down ${machine}: its pods have ${secondsOf(graces)} s to terminate, then it stays down ${back}`
     })
     return linesOf(lines)
   },

@@ -1,4 +1,4 @@
-// skew: a machine shows the wrong time of day. Its timers keep their lengths, as those of a real machine do.
+// The `skew` fault sets a machine's time of day wrong. As on a real machine, timers keep their durations.
 
 import { formatDuration, getOwn, setOwn } from '../../runtime/std/index.js'
 import { clamped } from '../conditions.js'
@@ -17,7 +17,7 @@ export const skew: FaultKind<'skew', { readonly byMs: number }> = {
     byMs: { type: 'duration', flag: 'by', help: 'how far ahead; -5m sets it back', min: -offMsMax, max: offMsMax, isRequired: true }
   },
   check({ byMs }) {
-    if (byMs === 0) throw new FaultError('a skew of 0 changes nothing: `kabuki chaos heal` sets a clock right', ['by'])
+    if (byMs === 0) throw new FaultError('a skew of 0 changes nothing: `kabuki chaos heal` resets a clock', ['by'])
   },
   draws: { options: [-300_000, -5_000, 5_000, 300_000].map(byMs => ({ byMs })) },
   impose({ clocks }, { fault, hit }) {

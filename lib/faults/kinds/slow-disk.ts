@@ -1,4 +1,4 @@
-// slow-disk: each save of a store member takes longer. Meanwhile the member does nothing else, so a slow leader may lose its place.
+// The `slow-disk` fault delays each save of a store member. The member blocks meanwhile, so a slow leader may lose leadership.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
@@ -12,7 +12,7 @@ export const slowDisk: FaultKind<'slow-disk', { readonly delayMs: number }> = {
   name: 'slow-disk',
   summary: 'slow the disk of a store member',
   takes: 'machine',
-  options: { delayMs: { type: 'duration', flag: 'by', help: 'each sync takes that much longer', min: 1, max: delayMsMax, default: 100 } },
+  options: { delayMs: { type: 'duration', flag: 'by', help: 'the delay added to each sync', min: 1, max: delayMsMax, default: 100 } },
   draws: { role: 'store', options: [20, 100, 600].map(delayMs => ({ delayMs })) },
   refusal: diskRefusal,
   impose: (conditions, aimed) =>

@@ -1,4 +1,4 @@
-// slow: what machines and their pods send each other arrives later.
+// The `slow` fault delays the traffic between machines, including that of their pods.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
@@ -11,8 +11,8 @@ export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitter
   summary: 'slow the links between machines, for components and pods',
   takes: 'link',
   options: {
-    delayMs: { type: 'duration', flag: 'by', help: 'what is sent arrives that much later', min: 0.001, max: durationMsMax, default: 50 },
-    jitterMs: { type: 'duration', flag: 'jitter', help: 'and by chance up to that much later still', min: 0.001, max: durationMsMax },
+    delayMs: { type: 'duration', flag: 'by', help: 'the delay added to each message', min: 0.001, max: durationMsMax, default: 50 },
+    jitterMs: { type: 'duration', flag: 'jitter', help: 'add a random delay of up to this much', min: 0.001, max: durationMsMax },
     oneWay
   },
   draws: { options: [{ delayMs: 5 }, { delayMs: 50 }, { delayMs: 150 }, { delayMs: 20, jitterMs: 80 }] },
@@ -29,14 +29,14 @@ export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitter
   },
   done({ fault, hit }) {
     const { delayMs, jitterMs } = fault
-    const whom = fault.oneWay === true ? `the way from ${sidesOf(hit).join(' to ')}` : sidesOf(hit).join(' and ')
+    const whom = fault.oneWay === true ? `traffic from ${sidesOf(hit).join(' to ')}` : sidesOf(hit).join(' and ')
     const most = jitterMs === undefined ? '' : ` to ${formatDuration(delayMs + jitterMs)}`
     return `slowed ${whom} by ${formatDuration(delayMs)}${most}${forOf(fault)}`
   },
   sentence(fault) {
     const { targets, delayMs, jitterMs } = fault
     const what =
-      fault.oneWay === true ? `the way from ${targets[0]} to ${targets[1] ?? 'all others'}` : `the link between ${between(fault)}`
+      fault.oneWay === true ? `traffic from ${targets[0]} to ${targets[1] ?? 'all others'}` : `the link between ${between(fault)}`
     return `You slow ${what} by ${delayMs}${jitterMs === undefined ? '' : ` to ${delayMs + jitterMs}`} ms`
   }
 }

@@ -1,11 +1,11 @@
-// terminate: the instance of a node is gone with its disk, and its cloud does not know it any more.
+// The `terminate` fault deletes a node's cloud instance and its disk.
 
 import type { FaultKind } from '../kind.js'
 import { addEffect } from '../part-conditions.js'
 
 export const terminate: FaultKind<'terminate'> = {
   name: 'terminate',
-  summary: 'end the instance of a node for good, as a cloud does (--zones); its node is deleted',
+  summary: 'terminate the cloud instance of a node (needs --zones); the node is deleted',
   takes: 'node',
   options: {},
   draws: { destroys: true },

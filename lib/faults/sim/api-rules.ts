@@ -1,4 +1,4 @@
-// ApiRules: the rules of the API in a world. Their counter starts with the first rule, so a run without any stays as it was.
+// Applies API rules in the simulator. Their counter starts with the first rule, so runs without rules are unaffected.
 
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import { ask } from '../../runtime/actor/index.js'

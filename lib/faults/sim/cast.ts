@@ -1,4 +1,4 @@
-// Cast: who plays in a simulated cluster. It is passed in, since this folder imports no actors and reads no files.
+// Describes the actors of a simulated cluster. The caller passes them in, because this folder imports no actors and reads no files.
 
 import type { AnyActor, Ref, RestartPolicy } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'
@@ -12,7 +12,7 @@ export interface SimulatedCast {
   readonly resources: ReadonlyMap<string, Uint8Array>
   /** Those that `--controllers` asks for: a fault can name one before it has started. */
   readonly controllersOf: (wanted: readonly string[]) => { readonly ok: boolean; readonly selected?: readonly { readonly name: string }[] }
-  /** Of its supervisors. */
+  /** The restart policy of its supervisors. */
   readonly policy?: Partial<RestartPolicy>
   /** Why no fault of that action can befall this cast. */
   readonly refusalOf?: (action: string) => string | undefined

@@ -1,4 +1,4 @@
-// Disks of a world: makes them slow, full or failing, and damages the logs of store members.
+// Makes simulated disks slow, full or failing, and damages the logs of store members.
 
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Client, World } from '../../runtime/sim/index.js'
@@ -21,6 +21,6 @@ export function setDisks(world: World, client: Client, disks: Conditions['disks'
 
 export function corrupt(world: World, member: string): string {
   if (!world.machine(machineOf(member)).disk.volume(member).corruptJournal())
-    throw new FaultError(`${member} has no log yet that could be damaged: try again when it has joined`, ['targets', 0])
+    throw new FaultError(`${member} has no log to damage yet: try again after it has joined`, ['targets', 0])
   return `corrupted the log of ${member}`
 }

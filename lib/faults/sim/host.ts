@@ -1,4 +1,4 @@
-// Simulated host: does in a world what the injector asks for. Faults end in virtual time.
+// The fault host for the simulator. It carries out the injector's requests, and ends faults in virtual time.
 
 import { type ApiClient, resources } from '../../kubernetes/client/index.js'
 import { ask, type Flow, machineOf, type Ref } from '../../runtime/actor/index.js'
@@ -105,7 +105,7 @@ export class SimulatedHost implements FaultHost {
   refusalOf(act: Act): string | undefined {
     if (act.act === 'kill') return this.#parts.refusalToKill(act)
     if (act.act !== 'terminate' || this.#machines.some(({ name, zone }) => name === act.machine && zone !== undefined)) return undefined
-    return `no cloud runs ${act.machine}: that takes a cluster with zones`
+    return `${act.machine} is not a cloud instance: use a cluster with zones`
   }
 
   prepare(act: Act): Answer<void> {
@@ -115,7 +115,7 @@ export class SimulatedHost implements FaultHost {
     if (manager === undefined) return undefined
     return this.#later(function* () {
       const { ok } = yield* ask(manager, answerTimeoutMs, 'need', { address })
-      return ok ? undefined : new FaultError(`${address} cannot be started to be hit: ${manager} does not answer`, ['targets', 0])
+      return ok ? undefined : new FaultError(`${address} cannot be started for the fault: ${manager} does not respond`, ['targets', 0])
     })
   }
 
@@ -139,7 +139,7 @@ export class SimulatedHost implements FaultHost {
       case 'kill':
         return this.#parts.kill(act)
       case 'pause':
-        return `${act.target} stands still`
+        return `${act.target} is paused`
       case 'letGo':
         return this.#rules.letGo(act.rule)
       case 'terminate':

@@ -1,4 +1,4 @@
-// faults/sim: a whole cluster in a simulated world, which takes every fault of the catalogue.
+// A whole cluster in the simulator, which supports every fault in the catalogue.
 
 export type { SimulatedCast } from './cast.js'
 export { SimulatedCluster } from './simulated-cluster.js'

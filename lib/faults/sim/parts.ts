@@ -1,7 +1,6 @@
-// Parts: kills the machines, threads and actors of a world, and keeps them down or paused as the conditions say.
-//
-// What is killed comes back by its supervisor, unless it is held; a machine takes a while to start again. Meanwhile whoever asks it hears
-// at once that nobody is there, unless it has no power: then there is only silence.
+// Kills simulated machines, threads and actors, and keeps them down or paused as the conditions require. A supervisor restarts a killed
+// actor unless it is held, and a machine takes a while to boot. Meanwhile, requests to it fail at once as unreachable, or get no response
+// at all if it has no power.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { type Client, changeWorld, powerLost, type World } from '../../runtime/sim/index.js'
@@ -107,12 +106,13 @@ export class Parts {
   refusalToKill(act: Kill): string | undefined {
     const { target: name, power } = act
     const { parts, kept } = this.#target(name)
-    if (power && kept.some(({ manager }) => manager !== undefined)) return `${name} has no power of its own: cut that of ${machineOf(name)}`
+    if (power && kept.some(({ manager }) => manager !== undefined))
+      return `${name} has no power of its own: cut the power of ${machineOf(name)}`
     const isUp = parts.some(({ state }) => state === 'running' || state === 'paused')
     if (!needsRunning(act) || isUp || this.managerToStart(name) !== undefined) return undefined
     return parts.every(({ state, leads }) => state === 'not started' && leads === false)
-      ? `${name} does not run, since its manager does not lead`
-      : `${name} is down already`
+      ? `${name} is not running, because its manager is not the leader`
+      : `${name} is already down`
   }
 
   /** For a controller that nothing has needed yet: the manager that can start it now. */
@@ -135,11 +135,11 @@ export class Parts {
     this.#tellSupervisors()
     // A machine that has power answers that nobody is there.
     if (kind === 'machine' && !this.#conditions.unpowered.includes(name)) world.restartMachine(name)
-    if (stayDown) return `${name} stays down until you let it go on`
+    if (stayDown) return `${name} stays down until you resume it`
     const isPaused = kept.some(({ address }) => this.#conditions.parts[address]?.isPaused === true)
-    if (isPaused && needsRunning(act)) return `what is paused of ${name} starts again when its pause ends`
+    if (isPaused && needsRunning(act)) return `the paused actors of ${name} restart when their pause ends`
     const downMs = isBooting ? machineStartMs : downMsOf(act)
-    return downMs === undefined ? `${name} is started again by its supervisor` : `${name} starts again in ${downMs / 1000} s`
+    return downMs === undefined ? `${name} is restarted by its supervisor` : `${name} restarts in ${downMs / 1000} s`
   }
 
   #boot(components: readonly PartInfo[]): void {

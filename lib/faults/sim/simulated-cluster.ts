@@ -1,6 +1,6 @@
-// Simulated cluster: a whole cluster of any shape under virtual time, with an API to ask and the faults of the catalogue.
+// A cluster of any shape in virtual time, with an API client and the faults of the catalogue.
 //
-// Guarantee: the same cast, seed and calls at the same moments give the same run. A fault that is refused at once changes nothing of it.
+// Guarantee: the same cast, seed and timed calls give the same run. A fault that is rejected at once does not change the run.
 
 import { clusterPorts } from '../../io/simulated/index.js'
 import { ApiClient, type ApiRef } from '../../kubernetes/client/index.js'
@@ -132,7 +132,7 @@ export class SimulatedCluster {
   }
 }
 
-/** Of steps that refuse nothing. */
+/** Only for steps that never throw a FaultError. */
 function pendingOf<T>(steps: Steps<T>): Pending<T> {
   const pending: Pending<T> = { done: false, value: undefined }
   runSteps(steps, value => Object.assign(pending, { done: true, value }))

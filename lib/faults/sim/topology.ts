@@ -1,4 +1,4 @@
-// Topology of a world: its machines and parts, from the plan and from what runs now.
+// Lists the machines and components of a simulated cluster, from its plan and from what is running now.
 
 import { type Facts, machineOf } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'

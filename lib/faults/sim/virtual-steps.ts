@@ -1,4 +1,4 @@
-// Virtual steps: runs the injector's steps in a world. What needs no message is done at once; for the rest, time has to go on.
+// Runs the injector's steps in the simulator. Steps that need no message finish at once; the others need virtual time to pass.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import type { Client, ClientContext, World } from '../../runtime/sim/index.js'

@@ -1,4 +1,4 @@
-// Aim: what the targets of a fault come to in a cluster. The same topology and the same seed give the same hit.
+// Resolves the targets of a fault in a cluster. The same topology and seed always give the same result.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { integerBelow, seededRandom } from '../../runtime/std/index.js'
@@ -80,9 +80,9 @@ function machinesNamed(kind: Taking, fault: Aiming, at: number, topology: Topolo
   const known = new Map(topology.machines.map(machine => [machine.name, machine]))
   const refusalOf = (name: string): string | undefined => {
     const machine = known.get(name)
-    if (machine === undefined) return `${fault.targets[at]} is on no machine that can fail: ${namesOf([...known.keys()])}`
+    if (machine === undefined) return `${fault.targets[at]} is not on a machine that can fail: ${namesOf([...known.keys()])}`
     if (machine.isGone === true && isPicked) return `${name} was terminated: \`kabuki chaos resume ${name}\` starts a new instance`
-    return takes === 'node' && !machine.isNode ? `${name} is no node: \`kubectl get nodes\` lists them` : undefined
+    return takes === 'node' && !machine.isNode ? `${name} is not a node: \`kubectl get nodes\` lists them` : undefined
   }
   const found = [...new Set(parts.map(({ name }) => machineOf(name)))]
   const fit = found.filter(name => refusalOf(name) === undefined)
@@ -98,7 +98,7 @@ function linkBetween({ oneWay }: Aiming, ones: readonly string[], others: readon
   const ends = others.length > 0 ? others : machines.map(({ name }) => name).filter(name => !inside.has(name))
   const count = ones.length * ends.length * (oneWay === true ? 1 : 2)
   if (count > waysMax)
-    throw new FaultError(`that is ${count} ways between machines, and one fault takes ${waysMax}: name fewer`, ['targets'])
+    throw new FaultError(`this affects ${count} one-way links, and the limit is ${waysMax}: name fewer machines`, ['targets'])
   const links = linksOf(topology, ones, others)
   const ways = ones.flatMap(a =>
     ends.flatMap(b => (a === b || !links.has(a, b) ? [] : oneWay === true ? [`${a}>${b}`] : [`${a}>${b}`, `${b}>${a}`]))
@@ -115,7 +115,7 @@ function linkBetween({ oneWay }: Aiming, ones: readonly string[], others: readon
 function picked<T>({ pick, seed = 0, targets }: FaultBase, all: readonly T[], nameOf: (one: T) => string): T[] {
   if (pick === undefined) return [...all]
   const count = typeof pick === 'number' ? pick : Math.max(1, Math.round((Number.parseFloat(pick) * all.length) / 100))
-  if (count > all.length) throw new FaultError(`${count} cannot be picked: ${targets[0]} names ${all.length}`, ['pick'])
+  if (count > all.length) throw new FaultError(`cannot pick ${count}: ${targets[0]} matches only ${all.length}`, ['pick'])
   const left = all.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
   const random = seededRandom(seed)
   const drawn = new Set(Array.from({ length: count }, () => left.splice(integerBelow(random, left.length), 1)[0]))

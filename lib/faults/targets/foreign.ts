@@ -1,6 +1,6 @@
-// Foreign: what a fault can do to a node whose kubelet is no actor of this process. Only its link to the API passes through this process.
+// Limits faults on a node whose kubelet runs outside this process. Only the node's link to the API passes through this process.
 //
-// Guarantee: such a node is hit only by its own name. No glob, zone or role stands for it, and "all others" leaves it out.
+// Guarantee: such a node is hit only if it is named. Globs, zones, roles and "all others" never include it.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
@@ -32,12 +32,12 @@ export function withForeign({ reachesForeign }: Reach, fault: FaultBase, topolog
 
 const refusalOf = ({ name, isOfKabuki }: ForeignNode, { action }: FaultBase): string =>
   isOfKabuki
-    ? `${name} is a node of another kabuki, and a fault holds only in the kabuki that is told: run this on the machine of that one`
+    ? `${name} belongs to another kabuki process, and faults only affect the local one: run this command on that node’s machine`
     : `${action} cannot hit ${name}: its kubelet runs outside kabuki, which sees only its requests. ` +
-      `\`kabuki chaos cut ${name}\` cuts it from the API, and \`kabuki chaos api ${name} …\` makes a rule for its requests`
+      `\`kabuki chaos cut ${name}\` cuts it from the API, and \`kabuki chaos api ${name} …\` adds a rule for its requests`
 
 export const podRefusal = ({ namespace, name, node }: PodInfo): FaultError =>
-  new FaultError(`pod/${namespace}/${name} is on ${node}, whose kubelet runs outside this kabuki: no fault reaches its containers`)
+  new FaultError(`pod/${namespace}/${name} is on ${node}, whose kubelet runs outside this process: faults cannot reach its containers`)
 
 /** The links between the ends of a fault. */
 interface Links {
@@ -54,7 +54,7 @@ export function linksOf({ foreign = [], parts }: Topology, ones: readonly string
   for (const a of outside.size === 0 ? [] : ones) {
     const b = others.find(other => !has(a, other))
     if (b === undefined) continue
-    const why = `of the links of ${outside.has(a) ? a : b}, only that to the API on ${namesOf(servers)} passes through kabuki`
+    const why = `only the link from ${outside.has(a) ? a : b} to the API on ${namesOf(servers)} passes through kabuki`
     throw new FaultError(`${a} cannot be cut off from ${b}: ${why}`, ['targets'])
   }
   return { others: others.length === 0 && ones.every(name => outside.has(name)) ? servers : others, has }

@@ -1,4 +1,4 @@
-// Nearest: the names that somebody may have meant by one that is not there.
+// Suggests existing names that are close to a mistyped one.
 
 const shownMax = 3
 /** The rest of a longer word is no slip of the hand, and costs time. */
@@ -19,7 +19,7 @@ export function nearest(word: string, names: Iterable<string>): string[] {
 /** `the nearest are a, b` */
 export function nearestInWords(word: string, names: Iterable<string>): string {
   const near = nearest(word, names)
-  return near.length === 0 ? 'there is none at all' : `the nearest ${near.length === 1 ? 'is' : 'are'} ${near.join(', ')}`
+  return near.length === 0 ? 'none exist' : `the nearest ${near.length === 1 ? 'is' : 'are'} ${near.join(', ')}`
 }
 
 /** Levenshtein's. */

@@ -1,4 +1,4 @@
-// Parts: the machines, threads and actors that a name stands for: itself, a glob, a zone or a role.
+// Resolves a name, glob, zone or role to machines, threads and actors.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
@@ -21,7 +21,7 @@ export interface Search {
 }
 
 const zonePrefix = 'zone/'
-const listing = '`kabuki chaos list` shows all'
+const listing = '`kabuki chaos list` shows all targets'
 
 /** Each once, and without what lies within another. Throws a FaultError if a name stands for nothing. */
 export function partsNamed(names: readonly string[], topology: Topology, search: Search): NamedPart[] {
@@ -90,27 +90,28 @@ function matching(glob: string, { machines, parts }: Topology, search: Search): 
   const found = names.filter(name => matchesGlob(glob, name))
   if (found.length === 0) throw new FaultError(`nothing matches ${JSON.stringify(glob)}: ${nearestInWords(glob, names)}; ${listing}`)
   const left = found.filter(name => search.takesDown || search.wantsMachines || running.has(name))
-  if (left.length === 0) throw new FaultError(`nothing that matches ${JSON.stringify(glob)} runs: ${listing}`)
+  if (left.length === 0) throw new FaultError(`nothing that matches ${JSON.stringify(glob)} is running: ${listing}`)
   return left
 }
 
 function inRole(all: readonly PartInfo[], standing: string | undefined, search: Search): readonly PartInfo[] {
   const { role, address, leads, manager } = all[0] as PartInfo
-  if (standing !== undefined && leads === undefined) throw new FaultError(`no ${role} is elected: name one, such as ${address}`)
+  if (standing !== undefined && leads === undefined) throw new FaultError(`${role} has no leader election: name one, such as ${address}`)
   if (standing === 'follower') {
     const followers = all.filter(part => part.leads === false && isUp(part) && part.standing !== 'learner')
-    if (followers.length === 0) throw new FaultError(`no ${role} follows: ${all.length === 1 ? 'there is only one' : listing}`)
-    if (!all.some(part => part.leads === true)) throw new NobodyLeads(`no ${role} leads now, so none follows: name one, such as ${address}`)
+    if (followers.length === 0) throw new FaultError(`there is no ${role} follower: ${all.length === 1 ? 'there is only one' : listing}`)
+    if (!all.some(part => part.leads === true))
+      throw new NobodyLeads(`there is no ${role} leader now, and so no follower: name one, such as ${address}`)
     return search.isForAll ? followers : followers.slice(0, 1)
   }
   if (standing === undefined && all.length === 1) return all
-  // Of a controller only the one under the leading manager runs.
+  // A controller runs only under the leading manager.
   if (standing === undefined && search.isForAll && (search.takesDown || manager === undefined))
     return search.takesDown || !all.some(isUp) ? all : all.filter(isUp)
   if (leads === undefined)
     throw new FaultError(`${role} is on ${all.length} machines: name ${address}, or '*/${role}' for all, or add --pick 1`)
   const leader = all.find(part => part.leads === true)
-  if (leader === undefined) throw new NobodyLeads(`no ${role} leads now: name one, such as ${address}`)
+  if (leader === undefined) throw new NobodyLeads(`there is no ${role} leader now: name one, such as ${address}`)
   return [leader]
 }
 

@@ -1,4 +1,4 @@
-// Pods: the pods that a target stands for, by name, glob or label.
+// Resolves a pod target, given by name, glob or label.
 
 import { matchesLabels } from '../../kubernetes/object/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
@@ -16,7 +16,7 @@ export interface PodsNamed {
 
 /** Passes over the pods of foreign nodes. Throws a FaultError if a term matches only those; or none, unless that pod `mayCome` later. */
 export function podsNamed(terms: readonly PodTerm[], { pods, podsProblem }: Topology, mayCome: boolean): PodsNamed {
-  if (podsProblem !== undefined) throw new FaultError(`the pods are not known: ${podsProblem}`)
+  if (podsProblem !== undefined) throw new FaultError(`cannot list the pods: ${podsProblem}`)
   const found = terms.map(term => {
     const meant = pods.filter(pod => isMeant(term, pod))
     const its = meant.filter(({ isForeign }) => isForeign !== true)

@@ -1,4 +1,4 @@
-// Syntax: what a target says, before anybody looks whether it is there. docs/reference/faults.md has the forms.
+// Parses a target without checking that it exists. docs/reference/faults.md lists the forms.
 
 import { parseLabelSelector, type Selector } from '../../kubernetes/object/index.js'
 import { FaultError } from '../fault.js'
@@ -25,11 +25,11 @@ export function parseTarget(text: string): Target {
   const names = text.split(',')
   if (!names.every(name => /^[!-~]+$/.test(name) && !name.endsWith('/')))
     throw new FaultError(
-      `${JSON.stringify(text)} is no target: write scheduler, worker-1, zone/a or pod/web-0, or several with commas between`
+      `${JSON.stringify(text)} is not a valid target: write scheduler, worker-1, zone/a, pod/web-0, or a comma-separated list`
     )
   const pods = names.filter(name => podPrefix.test(name))
   if (pods.length === 0) return { of: 'parts', names: names.map(name => name.replace(/^nodes?\//, '')) }
-  if (pods.length < names.length) throw new FaultError(`${text} mixes pods with other targets: write pod/ before each, or make two faults`)
+  if (pods.length < names.length) throw new FaultError(`${text} mixes pods with other targets: write pod/ before each, or use two faults`)
   return { of: 'pods', pods: pods.map(inNamespace).map(([namespace, name]) => ({ namespace, name })) }
 }
 
@@ -42,7 +42,7 @@ function inNamespace(text: string): readonly [namespace: string, rest: string] {
 function labelTerm(text: string): PodTerm {
   const [namespace, selector] = inNamespace(text)
   const read = parseLabelSelector(selector)
-  if (!read.ok) throw new FaultError(`${JSON.stringify(selector)} is no selector of labels: ${read.fault}`)
+  if (!read.ok) throw new FaultError(`${JSON.stringify(selector)} is not a valid label selector: ${read.fault}`)
   return { namespace, selector, parsed: read.selector }
 }
 

@@ -1,19 +1,19 @@
-// Topology: what can be hit in a cluster at one moment. Targets are resolved against it, so both hosts understand the same names.
+// A snapshot of what faults can hit in a cluster. Both hosts resolve targets against it, so they accept the same names.
 
 export interface Topology {
   /** Without `root`, which cannot fail. */
   readonly machines: readonly MachineInfo[]
   /** Components, containers, and the controllers of each manager, also those that have not started. */
   readonly parts: readonly PartInfo[]
-  /** Empty unless they were wanted. */
+  /** Empty unless pods were requested. */
   readonly pods: readonly PodInfo[]
-  /** Why the pods that were wanted are not known. */
+  /** Why the requested pods could not be listed. */
   readonly podsProblem?: string
-  /** Nodes whose kubelet is no actor of this process. Absent unless there are some, and zones or one of their names were wanted. */
+  /** Nodes whose kubelet runs outside this process. Present only if there are any, and zones or their names were requested. */
   readonly foreign?: readonly ForeignNode[]
 }
 
-/** What has to be read through the API, and so is left out unless a target needs it. */
+/** Data that must be read through the API, and so is fetched only if a target needs it. */
 export interface Wanted {
   readonly pods: boolean
   readonly zones?: boolean
@@ -23,7 +23,7 @@ export interface Wanted {
 
 export interface ForeignNode {
   readonly name: string
-  /** It is a node of another kabuki of the cluster. */
+  /** The node belongs to another kabuki process of the cluster. */
   readonly isOfKabuki: boolean
 }
 
@@ -49,7 +49,7 @@ export interface PartInfo {
   readonly manager?: string
   /** The address of the actor that started a container. */
   readonly parent?: string
-  /** What a member of the store says that it is: `leader`, `follower`, `learner`, `recovering`. */
+  /** The role that a store member reports: `leader`, `follower`, `learner` or `recovering`. */
   readonly standing?: string
 }
 
@@ -63,7 +63,7 @@ export interface PodInfo {
   readonly containers: readonly ContainerInfo[]
   /** It has succeeded or failed. */
   readonly hasEnded?: true
-  /** Its node is none of this process. */
+  /** Its node runs outside this process. */
   readonly isForeign?: true
 }
 

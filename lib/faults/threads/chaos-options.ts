@@ -1,9 +1,9 @@
-// ChaosOptions: what the first releases passed to `new Chaos`. It is deprecated, and keeps working.
+// The deprecated form of the options for `new Chaos`, which is still supported.
 
 import type { Cast } from './targets.js'
 
 export interface ChaosOptions extends Pick<Cast, 'runtime' | 'machines' | 'supervisorOf'> {
-  /** The thread of each component that a supervisor keeps alive, by its address. */
+  /** By address, the thread of each supervised component. */
   readonly components: ReadonlyMap<string, string>
 }
 

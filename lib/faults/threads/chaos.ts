@@ -1,4 +1,4 @@
-// Chaos: a deprecated export, for programs that have a runtime of their own. Its kills and pauses are faults of an injector.
+// `Chaos` is a deprecated export for programs that have their own runtime. It implements kills and pauses with an injector.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Part } from '../../runtime/threads/index.js'
@@ -11,7 +11,7 @@ import type { Cast, Targets } from './targets.js'
 export interface KillOptions {
   readonly forMs?: number
   readonly stayDown?: boolean
-  /** It falls silent, and what its disks had not synced is undone. */
+  /** Cut the power: the target goes silent, and unsynced disk writes are lost. */
   readonly power?: boolean
 }
 
@@ -37,7 +37,7 @@ export class Chaos {
     })
   }
 
-  /** What is to stay down. */
+  /** The components that are kept down. */
   get held(): readonly Part[] {
     return this.#host.parts.held
   }
@@ -46,7 +46,7 @@ export class Chaos {
     return this.#host.parts.isHeld(address)
   }
 
-  /** Whether that actor is paused alone. Its thread knows whether that is. */
+  /** Whether the actor itself is paused, as opposed to its whole thread. */
   isPaused(address: string): boolean {
     return this.#host.parts.isPaused(address)
   }
@@ -64,17 +64,17 @@ export class Chaos {
     await Promise.all(this.#idsOf(fault).map(id => this.#do({ action: 'heal', targets: [id] })))
   }
 
-  /** Throws if `kill` would refuse. `isComing`: it will be started first. */
+  /** Throws if `kill` would reject the target. Set `isComing` if the target will be started first. */
   toKill(name: string, lasts: boolean, power: boolean, isComing: boolean): Promise<void> {
     return this.#host.parts.checkKill({ act: 'kill', target: name, power, stayDown: lasts }, isComing)
   }
 
-  /** Throws if `pause` would refuse. */
+  /** Throws if `pause` would reject the target. */
   toPause(name: string, _isComing: boolean): Promise<void> {
     return this.#host.parts.checkPause(name)
   }
 
-  /** Returns what was done, in words. */
+  /** Returns a description of what was done. */
   kill(name: string, options: KillOptions, fault?: Label): Promise<string> {
     return this.#begin({ ...options, action: 'kill', targets: [name] }, fault)
   }
@@ -87,7 +87,7 @@ export class Chaos {
     return this.#do({ action: 'resume', targets: [name] })
   }
 
-  /** Resumes all that is paused or down, except on the machines that are gone. */
+  /** Resumes everything that is paused or down, except on machines that are gone. */
   async resumeAll(isGone: (machine: string) => boolean): Promise<string> {
     const machines = this.targets.machines()
     if (!machines.some(isGone)) return this.#do({ action: 'resume' })
@@ -97,14 +97,14 @@ export class Chaos {
 
   // `cut`, `slow` and `heal` edit `runtime.faults`, which such a program may also set itself.
 
-  /** Between two machines, or, without the second, between one and all others. Both ways. */
+  /** Cuts both directions between two machines, or between `a` and all others if `b` is undefined. */
   async cut(a: string, b: string | undefined): Promise<string> {
     const runtime = this.#runtime
     await runtime.setFaults({ ...runtime.faults, cut: [...new Set([...runtime.faults.cut, ...this.#links(a, b)])] })
     return `cut ${a} off from ${b ?? 'all others'}`
   }
 
-  /** Between two machines, or, without the second, between one and all others. Both ways. */
+  /** Slows both directions between two machines, or between `a` and all others if `b` is undefined. */
   async slow(a: string, b: string | undefined, delayMs: number): Promise<string> {
     const runtime = this.#runtime
     const slowMs = Object.fromEntries(this.#links(a, b).map(way => [way, delayMs]))

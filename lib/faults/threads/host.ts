@@ -1,4 +1,4 @@
-// ThreadsHost: does to actors on threads what the injector asks for. It knows parts, links, clocks and disks, and nothing of Kubernetes.
+// The fault host for actors on threads. It handles components, links, clocks and disks, and knows nothing about Kubernetes.
 
 import { networkFaultsOf, setDisks } from '../../runtime/threads/index.js'
 import {

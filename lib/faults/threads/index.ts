@@ -1,4 +1,4 @@
-// faults/threads: the faults that hit any actors on threads: those of parts, links, clocks and disks. A cluster adds those of Kubernetes.
+// Faults for any actors on threads: kills, pauses, links, clocks and disks. A cluster adds the Kubernetes faults.
 
 export { Chaos, type KillOptions } from './chaos.js'
 export type { ChaosOptions } from './chaos-options.js'

@@ -1,7 +1,7 @@
-// Parts: kills actors, threads and machines that run on threads, and keeps them down or paused as the conditions say.
+// Kills actors, threads and machines that run on threads, and keeps them down or paused as the conditions require.
 //
-// Guarantee: what it says was done has been done, and an act that cannot have its effect on a target is rejected. One exception: an actor
-// that shares a paused thread is killed when that thread continues.
+// Guarantee: an act that is reported as done has happened, and an act that cannot take effect is rejected. The one exception is an actor in
+// a paused thread, which is killed when that thread resumes.
 
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { machineOf } from '../../runtime/actor/index.js'
@@ -24,7 +24,7 @@ import { type Cast, type Target, Targets } from './targets.js'
 
 type Kill = Extract<Act, { readonly act: 'kill' }>
 
-/** So long a fault waits for a target that is between two lives. */
+/** How long a fault waits for a target that is restarting. */
 const startMsMax = 3_000
 const lookMs = 10
 
@@ -40,7 +40,7 @@ export class Parts {
     this.targets = new Targets(cast)
   }
 
-  /** What is to stay down. */
+  /** The components that are kept down. */
   get held(): readonly Part[] {
     return this.targets.parts().filter(({ address }) => this.isHeld(address))
   }
@@ -49,7 +49,7 @@ export class Parts {
     return this.#conditions.parts[address]?.isDown === true
   }
 
-  /** Whether that actor is paused alone. Its thread knows whether that is. */
+  /** Whether the actor itself is paused, as opposed to its whole thread. */
   isPaused(address: string): boolean {
     return this.#pauses.actors.has(address)
   }
@@ -140,12 +140,12 @@ export class Parts {
     if (!lasts && !isComing) await this.#checkRunning(act.target)
     const { name, parts, kept } = this.#reachable(act.target)
     if (parts.some(({ thread }) => thread === mainThread))
-      throw new Error(`${name} keeps the others alive and cannot be killed: name a machine or one of its parts`)
+      throw new Error(`${name} supervises the others and cannot be killed: name a machine or a component`)
     if (act.power && !kept.some(part => this.targets.isComponent(part)))
-      throw new Error(`${name} has no power of its own: \`kabuki chaos kill ${machineOf(name)} --power\` cuts that of its machine`)
+      throw new Error(`${name} has no power of its own: \`kabuki chaos kill ${machineOf(name)} --power\` powers off its machine`)
     if (lasts && kept.length === 0)
       throw new Error(
-        `the container ${name} cannot be kept down, since its kubelet starts another: name ${parts[0]?.parent ?? `${machineOf(name)}/containers`} instead`
+        `the container ${name} cannot be kept down, because its kubelet starts another: name ${parts[0]?.parent ?? `${machineOf(name)}/containers`} instead`
       )
   }
 
@@ -159,7 +159,7 @@ export class Parts {
     const report = await this.#cast.runtime.where.of(name)?.report()
     if (report?.actors.some(({ address }) => address === `${name}:shell` || address === `${name}:program`) === true)
       throw new Error(
-        `the shell or program of ${name} cannot be paused alone: \`kabuki chaos pause ${part.thread}\` pauses all of its node`
+        `the shell or program of ${name} cannot be paused alone: \`kabuki chaos pause ${part.thread}\` pauses those of its whole node`
       )
   }
 
@@ -189,16 +189,16 @@ export class Parts {
   #returnOf({ name, kept }: Target, act: Kill): string {
     const downMs = downMsOf(act)
     if (act.stayDown) return `it stays down until \`kabuki chaos resume ${name}\``
-    if (downMs !== undefined) return `it comes back in ${formatDuration(downMs)}`
-    if (kept.length === 0) return 'its kubelet restarts it if its pod asks for that'
+    if (downMs !== undefined) return `it restarts in ${formatDuration(downMs)}`
+    if (kept.length === 0) return 'its kubelet restarts it if the restart policy says so'
     const isPaused = kept.some(({ address }) => this.#conditions.parts[address]?.isPaused === true)
-    return isPaused ? 'what is paused restarts when its pause ends' : 'its supervisor restarts it'
+    return isPaused ? 'paused actors restart when their pause ends' : 'its supervisor restarts it'
   }
 
   /** A thread that is paused does nothing to one of its containers. */
   #reachable(name: string): Target {
     const target = this.targets.named(name)
-    if (name === mainThread) throw new Error(`${name} is the thread that breaks and mends the others: name one of them`)
+    if (name === mainThread) throw new Error(`${name} is the thread that injects faults: name another thread`)
     const thread = this.#cast.runtime.where.threadOf(name)
     if (target.kind === 'actor' && target.kept.length === 0 && thread !== undefined && this.#pauses.threads.has(thread))
       throw new Error(`${name} is in the paused thread ${thread}: \`kabuki chaos resume ${thread}\` first`)
@@ -210,8 +210,8 @@ export class Parts {
     const { parts } = this.targets.named(name)
     if (parts.some(({ address }) => ['running', 'paused'].includes(this.stateOf(address)))) return
     if (parts.some(({ address }) => this.isHeld(address)))
-      throw new Error(`${name} is down already: \`kabuki chaos resume ${name}\` starts it`)
-    throw new Error(`${name} does not run: \`kabuki status --all\` shows what does`)
+      throw new Error(`${name} is already down: \`kabuki chaos resume ${name}\` starts it`)
+    throw new Error(`${name} is not running: \`kabuki status --all\` shows what is`)
   }
 
   async #end(threads: readonly string[], actors: readonly string[], reason: string): Promise<void> {

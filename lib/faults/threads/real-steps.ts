@@ -1,4 +1,4 @@
-// Real steps: runs the steps of the injector in real time, where a host answers by promise.
+// Runs the injector's steps in real time, where a host responds with promises.
 
 import type { Steps } from '../index.js'
 

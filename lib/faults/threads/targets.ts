@@ -1,4 +1,4 @@
-// Targets: what a name stands for that chaos is given: a machine, a thread or an actor, with all that belongs to it now.
+// Resolves a name to a machine, thread or actor on threads, together with everything that currently belongs to it.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import type { Part, Runtime } from '../../runtime/threads/index.js'
@@ -23,9 +23,9 @@ export interface Target {
   readonly parts: readonly Part[]
   /** Those of them that can be kept from starting again: components, or a controller that is named itself. */
   readonly kept: readonly Part[]
-  /** Of what runs, the threads that are hit whole. */
+  /** The running threads that are hit as a whole. */
   readonly threads: readonly string[]
-  /** Of what runs, the actors that are hit one by one: they share their thread with others, which notice nothing. */
+  /** The running actors that are hit individually, because they share a thread with actors that are not hit. */
   readonly actors: readonly string[]
 }
 
@@ -136,6 +136,6 @@ function grouped(parts: readonly Part[], keyOf: (part: Part) => string): Map<str
   return groups
 }
 
-/** Of a thousand names the first few tell how they are called. */
+/** Lists only the first few names, which is enough to show the pattern. */
 const someOf = (names: readonly string[]): string =>
   names.length <= someMax ? names.join(', ') : `${names.slice(0, someMax).join(', ')} and ${names.length - someMax} more`

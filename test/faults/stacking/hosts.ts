@@ -1,4 +1,4 @@
-// Hosts: probes under an injector, in the simulator and on threads. On both, the time of faults passes only when the test says so.
+// Runs probes under an injector, in the simulator and on threads. On both hosts, the test controls the time of faults.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterRuntime } from '../../../lib/cluster/index.js'

@@ -1,6 +1,5 @@
-// Model: draws overlapping faults, heals and restarts from a seed, and says which effects they must have.
-//
-// It is a plain list of causes and shares no code with lib/faults: an effect is there while any cause of it is in the list.
+// Draws overlapping faults, heals and restarts from a seed, and predicts their effects. The model is a plain list of causes that shares no
+// code with lib/faults: an effect is present while any of its causes is in the list.
 
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 

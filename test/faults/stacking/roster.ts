@@ -1,4 +1,4 @@
-// Roster: a probe that shows the effects of faults on itself, its links, its clock and its disk, and a supervisor for it.
+// A probe actor that shows the effects of faults on itself and on its links, clock and disk, and a supervisor for it.
 
 import { supervisorOf } from '../../../actors/supervisor.js'
 import type { RosterModule } from '../../../lib/cluster/index.js'

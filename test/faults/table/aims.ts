@@ -1,4 +1,4 @@
-// Aims: every kind of target, each with whom it has to hit and whom it has to spare. They are written here, not asked of the cluster.
+// Every kind of target, with what it must hit and what it must spare. These are written out, not read from the cluster.
 
 import { becomes, type Subject } from './subject.js'
 import { nextName, podsPath, writes } from './works.js'

@@ -1,5 +1,5 @@
-// Row: one fault of the table, and how it is run against one kind of target: all is well, the fault shows, it outlasts a short
-// one of its kind, it ends, all is well again.
+// Runs one fault of the table against one kind of target. The cluster starts healthy, the fault takes effect and outlasts a shorter fault
+// of the same kind, and the cluster recovers when it ends.
 
 import type { Aim, Aims } from './aims.js'
 import { becomes, type Subject } from './subject.js'

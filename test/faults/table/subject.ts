@@ -1,4 +1,4 @@
-// Subject: the cluster on which the table runs, the same to its rows on threads and in the simulator.
+// The interface to the cluster under test, which is the same on threads and in the simulator.
 
 import type { Injected } from '../../../lib/faults/index.js'
 import type { SimulatedCluster } from '../../../lib/faults/sim/index.js'

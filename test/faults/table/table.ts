@@ -1,6 +1,5 @@
-// Table: every fault of the catalogue against every kind of target that it applies to, judged by what the cluster does.
-//
-// That takes KABUKI_LONG: without it a row meets one kind of target. ONLY=cut runs the rows whose title has that text.
+// Runs every fault against every kind of target that it applies to, and checks how the cluster behaves. Without KABUKI_LONG, each row uses
+// only one kind of target. ONLY=cut runs the rows whose title contains that text.
 
 import type { Test } from 'tap'
 import { type Row, runRow, tidyUp } from './row.js'

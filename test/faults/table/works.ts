@@ -1,4 +1,4 @@
-// Works: what a user asks for and only one part of a cluster does. Each answers whether it was done in time, and leaves nothing behind.
+// User requests that each depend on one component. Each returns whether it finished in time, and cleans up after itself.
 
 import { becomes, type Subject } from './subject.js'
 

@@ -1,4 +1,4 @@
-// Rows of the rules of the API. test/kubernetes/apiserver/faults.test.ts looks closely at each effect.
+// Table rows for API rules. test/kubernetes/apiserver/faults.test.ts tests each effect in detail.
 
 import { type Aims, components, nobody, unstarted } from '../aims.js'
 import type { Row } from '../row.js'

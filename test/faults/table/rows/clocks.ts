@@ -1,4 +1,4 @@
-// Rows of the faults of one machine's clock.
+// Table rows for clock faults.
 
 import { nodes } from '../aims.js'
 import type { Row } from '../row.js'

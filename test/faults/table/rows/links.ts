@@ -1,4 +1,4 @@
-// Rows of the faults between machines.
+// Table rows for link faults.
 
 import { callControl, controlSocketPath } from '../../../../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../../../../lib/kubernetes/health/index.js'

@@ -1,4 +1,4 @@
-// Rows of the faults that only a node can have.
+// Table rows for the faults that apply only to nodes.
 
 import { nodes } from '../aims.js'
 import type { Row } from '../row.js'

@@ -1,4 +1,4 @@
-// Rows of the faults that stop a machine, a thread or an actor.
+// Table rows for the faults that stop a machine, a thread or an actor.
 
 import { components, named, neededMembers, nodes, unstarted } from '../aims.js'
 import type { Row } from '../row.js'

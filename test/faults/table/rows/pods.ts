@@ -1,4 +1,4 @@
-// Rows of the faults of pods.
+// Table rows for pod faults.
 
 import { pods } from '../aims.js'
 import type { Row } from '../row.js'
