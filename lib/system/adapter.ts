@@ -1,7 +1,7 @@
-// Adapter: a user's actor as one of ours, so that both hosts run it by the one cell and dispatcher.
+// Wraps a user's actor as an internal actor, so that both hosts run it with the same cell and dispatcher.
 //
-// Guarantee: `init` gets what was saved, and messages wait until it has run. Whatever is sent, answered or saved is copied, so an actor may
-// change what it sent or received. A broken rule ends the life, with the whole message as the reason.
+// Guarantee: `init` gets the saved state, and messages wait until it has run. Everything sent, returned or saved is copied, so an actor may
+// modify it afterwards. Breaking a rule stops the actor, with the full message as the reason.
 
 import { disk } from '../io/disk/index.js'
 import { type AnyActor, type Flow, isFlow, type Later, Refusal, refuse, type Step, type Turn } from '../runtime/actor/index.js'
@@ -91,7 +91,7 @@ class Life implements ContextHost {
     this.#waiting = undefined
     this.#turn(this.occasion, () => {
       this.#state = this.actor.init(this.#ctx, this.#copy(args, 'was started'), found.saved)
-      if (isFlow(this.#state)) this.instance.breach('began a flow', 'init returns the state at once: start flows with ctx.run(…)')
+      if (isFlow(this.#state)) this.instance.breach('returned a flow', 'init must return the state directly: start flows with ctx.run(…)')
       this.#ctx.started()
     })
     for (const [message, later] of waiting) {
@@ -151,15 +151,15 @@ class Life implements ContextHost {
       })
     } catch (error) {
       // A turn that fails has no effects, and whoever looks for the cause wants its logs most.
-      const message = [(error as Error).message, ...this.#ctx.logged.map(text => `It had logged: ${text}`)].join('\n')
+      const message = [(error as Error).message, ...this.#ctx.logged.map(text => `It logged: ${text}`)].join('\n')
       throw Object.assign(new Error(message), { stack: message })
     }
   }
 
-  /** Of a flow that waits for its first step. */
+  /** Runs the rest of a flow that is waiting on its first step. */
   *#rest(flow: Flow<unknown>, first: Step, ended: (value: unknown) => void): Flow<void> {
     const { occasion } = this
-    if (++this.#flows > flowsMax) this.instance.breach(`has over ${flowsMax} flows that wait`, 'Let flows end before more begin')
+    if (++this.#flows > flowsMax) this.instance.breach(`has over ${flowsMax} waiting flows`, 'Let flows finish before you start more')
     for (let step: Step | undefined = first; step !== undefined; ) {
       const input: unknown = yield step
       step = this.#turn(occasion, (): Step | undefined => {
@@ -181,7 +181,7 @@ class Life implements ContextHost {
       else
         this.instance.breach(
           `yielded ${isFlow(step) ? 'a flow' : textOf(step)}`,
-          'Write yield* with its star, before a flow such as ask(…)'
+          'Write yield* (with the star) before a flow such as ask(…)'
         )
     }
   }

@@ -1,5 +1,5 @@
-// Compiled: a user's file with its relative imports, as the one ES module that node/compile.ts writes. It imports nothing, so the same text
-// runs in the simulator, in threads and in a browser.
+// The format of a compiled user file: one ES module, written by node/compile.ts, that includes the file's relative imports. It imports
+// nothing, so the same text runs in the simulator, on threads and in a browser.
 
 /** What stack frames call that module: its `sourceURL`, and the name under which a page has to serve it. */
 export const compiledName = 'kabuki-system.js'

@@ -1,4 +1,5 @@
-// Context: what a user's handlers get as `ctx`. It checks each argument, since JavaScript and casts pass the compiler, and hands on to ours.
+// The `ctx` that a user's handlers receive. It validates each argument, because JavaScript callers and casts bypass the type checker, and
+// then calls the internal context.
 
 import { type Facts, type Flow, isFlow, type Outcome, type Ref, type Step, type Turn } from '../runtime/actor/index.js'
 import type { Context } from './door/index.js'
@@ -64,14 +65,16 @@ export class UserContext implements Context {
     this.#life.ours.timer(this.#timerName(name), 'real', this.#duration(delayMs, `set the timer ${name} to`))
 
   readonly run = (flow: unknown): void =>
-    isFlow(flow) ? this.#life.run(flow) : this.#breach('gave ctx.run no flow', 'Call a generator function: ctx.run(work(ctx, state))')
+    isFlow(flow)
+      ? this.#life.run(flow)
+      : this.#breach('called ctx.run without a flow', 'Call a generator function: ctx.run(work(ctx, state))')
 
   readonly save = (state: unknown): void => this.#life.saves.save(this.#copy(state, 'called ctx.save'))
 
   readonly show = (given: unknown): void => {
     const facts = this.#copy(given, 'called ctx.show') as Facts
     if (typeof facts !== 'object' || facts === null || Array.isArray(facts) || Object.values(facts).some(one => typeof one === 'object'))
-      this.#breach(`showed ${textOf(facts)}`, 'Facts are an object of strings, numbers and booleans; undefined leaves one out')
+      this.#breach(`showed ${textOf(facts)}`, 'Facts must be an object of strings, numbers and booleans; undefined omits a fact')
     const text = JSON.stringify(facts)
     if (text === this.#shown) return
     this.#shown = text
@@ -104,7 +107,7 @@ export class UserContext implements Context {
     if (!(Number.isFinite(timeoutMs) && timeoutMs > 0))
       this.#breach(
         `asked ${textOf(to)} with a timeout of ${textOf(timeoutMs)}`,
-        'Write ask(to, timeoutMs, type, body), with a time above 0'
+        'Write ask(to, timeoutMs, type, body), with a timeout above 0'
       )
     return { step: 'ask', to, type, timeoutMs, body: this.#sent(to, type, body) }
   }
@@ -131,7 +134,7 @@ export class UserContext implements Context {
 
   returned({ id, isRead }: Invoked, got: Outcome<unknown> | undefined): void {
     if (got?.ok !== true && typeof got?.error?.definite !== 'boolean')
-      this.#breach(`recorded a request that returned ${textOf(got)}`, 'The request has to return the outcome of an ask')
+      this.#breach(`recorded a request that returned ${textOf(got)}`, 'The request must return the outcome of an ask')
     const outcome = got.ok ? 'ok' : got.error.definite ? 'failed' : 'unknown'
     this.#life.report({ what: 'returned', address: this.self, id, outcome, value: this.#json(isRead && got.ok ? got.value : null) })
   }
@@ -170,7 +173,9 @@ export class UserContext implements Context {
 
   /** A time that has passed is now: `deadlineMs - ctx.nowMs` may be negative. */
   #duration(ms: number, deed: string): number {
-    return Number.isFinite(ms) ? Math.max(0, ms) : this.#breach(`${deed} ${textOf(ms)}`, 'A time is a finite number of milliseconds')
+    return Number.isFinite(ms)
+      ? Math.max(0, ms)
+      : this.#breach(`${deed} ${textOf(ms)}`, 'A duration must be a finite number of milliseconds')
   }
 
   #copy(value: unknown, deed: string): unknown {

@@ -1,13 +1,12 @@
-// Globals: what a user's code finds in place of the host's clock, chance, timers and I/O. To use one breaks a rule; to name it does not.
-//
-// It keeps honest code deterministic. It is no sandbox: code that looks for the real ones finds them.
+// Replaces the host's clock, randomness, timers and I/O in a user's code. Using one of these globals breaks a rule, but naming it does not.
+// This keeps ordinary code deterministic. It is not a sandbox: code that looks for the real globals can find them.
 
 import { type Breach, rules } from './rules.js'
 
 const clock = ['read the real clock', rules.clock] as const
-const chance = ['used real chance', rules.chance] as const
+const chance = ['used real randomness', rules.chance] as const
 const timer = ['used a real timer', rules.timers] as const
-const host = ['reached for the host', rules.host] as const
+const host = ['accessed the host', rules.host] as const
 const promise = ['used a promise', rules.promises] as const
 
 const all = (names: string, kind: readonly [string, string]) => names.split(' ').map(name => [name, kind] as const)

@@ -1,4 +1,4 @@
-// system: a user's actors, written against `kabuki/actors` (door/), as both hosts run and judge them. Pure.
+// Runs and checks a user's actors, written against `kabuki/actors` (door/), on either host. This folder does no I/O.
 
 export { actorOf } from './adapter.js'
 export { type Compiled, compiledName, doorName } from './compiled.js'

@@ -1,8 +1,7 @@
-// Instance: one evaluation of a user's file, and the guard around every call into it.
+// An instance is one evaluation of a user's file, with a guard around every call into it. Each life of an actor gets its own instance, like
+// a process, so the module cannot carry data between actors, lives or runs. Changing a module variable breaks a rule.
 //
-// Guarantee: a broken rule ends the call with one error that says who, what, where, and what to do instead, even if the code catches it.
-// Each life of an actor has an instance of its own, as a process has, so nothing passes between actors, lives or runs through the module.
-// To change a variable of the module breaks a rule: whoever does so expects that others see it.
+// Guarantee: a broken rule ends the call with one error that says who did what and where, and what to do instead, even if it is caught.
 
 import { type Compiled, doorName, type Probes, placesIn } from './compiled.js'
 import * as door from './door/index.js'
@@ -31,7 +30,7 @@ export class Instance {
   readonly #compiled: Compiled
   readonly #onCall: CallListener | undefined
   #variables: readonly Variables[] = []
-  #who: string | undefined // Of the call that is under way.
+  #who: string | undefined // Who is running the current call.
   #broken: Error | undefined
   #stepsLeft = 0
 
@@ -40,7 +39,7 @@ export class Instance {
     this.#compiled = compiled
     this.#onCall = onCall
     const [{ name }] = compiled.files
-    this.exported = this.guarded(`${name}, as it was loaded,`, () => this.#evaluate(log), 'Mend that line')
+    this.exported = this.guarded(`${name}, while loading,`, () => this.#evaluate(log), 'Fix that line')
   }
 
   /** Makes a call into the user's code. `who` begins the message: `a/store, handling put,`. Calls may nest. */
@@ -56,7 +55,7 @@ export class Instance {
     } catch (error) {
       const stack = error instanceof Error ? error.stack : undefined
       if (error instanceof TypeError && frozenText.test(error.message))
-        this.#note(`changed an object of the module (${error.message})`, rules.shared, stack)
+        this.#note(`changed a module-level object (${error.message})`, rules.shared, stack)
       else this.#note(`threw ${textOf(error)}`, throwRule, stack)
     }
     const broken = this.#broken
@@ -129,7 +128,7 @@ export class Instance {
     if (value instanceof RegExp || ArrayBuffer.isView(value)) return // They do not work frozen.
     seen.add(value)
     if ((value instanceof Map || value instanceof Set) && !Object.isFrozen(value)) {
-      const change = (): never => this.breach(`changed a ${value instanceof Map ? 'Map' : 'Set'} of the module`, rules.shared)
+      const change = (): never => this.breach(`changed a module-level ${value instanceof Map ? 'Map' : 'Set'}`, rules.shared)
       for (const method of ['set', 'add', 'delete', 'clear']) Object.defineProperty(value, method, { value: change })
       for (const part of value.values()) this.#freeze(part, seen)
     }
@@ -140,7 +139,7 @@ export class Instance {
   #checkVariables(): void {
     for (const { names, read, first } of this.#variables) {
       const at = read().findIndex((value, index) => !Object.is(value, first[index]))
-      if (at >= 0) this.breach(`changed ${names[at]}, a variable of the module`, rules.shared)
+      if (at >= 0) this.breach(`changed the module-level variable ${names[at]}`, rules.shared)
     }
   }
 }

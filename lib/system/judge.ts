@@ -1,6 +1,6 @@
-// Judge: the verdict on a run of a user's system, with the moment of its first failure. The same for both hosts and the page.
+// Computes the verdict on a run of a user's system, and the time of its first failure, for both hosts and the playground.
 //
-// Guarantee: the verdict follows from the events alone. A run in which nothing was checked does not pass.
+// Guarantee: the verdict depends only on the events. A run in which nothing was checked does not pass.
 
 import type { Facts as ActorFacts } from '../runtime/actor/index.js'
 import type { Facts, System } from './door/index.js'
@@ -28,10 +28,10 @@ export interface Verdict {
 /** The guarantee of a failure that is a mistake in the code, whatever the seed. */
 export const rulesKept = 'the rules of actors'
 
-const brokenPrefix = 'failed: ' // Of the reason for which the dispatcher ends an actor that throws.
+const brokenPrefix = 'failed: ' // Starts the reason that the dispatcher gives when an actor throws.
 const none: ActorFacts = Object.freeze({})
 const nothingChecked =
-  'nothing was checked: give the system `always` or `eventually` over what its actors show, or have clients `record` requests that succeed'
+  'nothing was checked: add `always` or `eventually` invariants on facts that actors show, or `record` client requests that succeed'
 
 /** After the healing. */
 interface Settling {
@@ -48,7 +48,7 @@ export class Judge {
   readonly #instance: Instance
   readonly #always: NonNullable<System['always']>
   readonly #eventually: NonNullable<System['eventually']>
-  readonly #shown = new Map<string, ActorFacts>() // Of those that run.
+  readonly #shown = new Map<string, ActorFacts>() // Only for running actors.
   readonly #operations = new Operations()
   #settling: Settling | undefined
   #hasSettled = false
@@ -87,7 +87,7 @@ export class Judge {
     else if (this.#shown.delete(event.address)) this.#checkAlways(atUs)
   }
 
-  /** Of the run up to then. It may go on. */
+  /** The verdict so far. The run may continue afterwards. */
   verdict(endUs: number): Verdict {
     this.#settle(endUs)
     const { count: operations, hasAnswer } = this.#operations
@@ -99,7 +99,9 @@ export class Judge {
     const unknown =
       searched.unknown ??
       (!hasAnswer && !(hasRules && this.#hasFacts) ? nothingChecked : undefined) ??
-      (isEventual && !this.#hasSettled ? `\`eventually\` is judged ${this.#system.settleMs} ms after everything is healed` : undefined)
+      (isEventual && !this.#hasSettled
+        ? `\`eventually\` is only checked ${this.#system.settleMs} ms after everything is healed`
+        : undefined)
     return unknown === undefined ? { operations } : { unknown, operations }
   }
 
@@ -129,10 +131,12 @@ export class Judge {
   #holds(atUs: number, guarantee: string, call: () => unknown): boolean {
     const asked = (): boolean => {
       const holds = call()
-      return typeof holds === 'boolean' ? holds : this.#instance.breach(`returned ${textOf(holds)}`, 'An invariant returns true or false')
+      return typeof holds === 'boolean'
+        ? holds
+        : this.#instance.breach(`returned ${textOf(holds)}`, 'An invariant must return true or false')
     }
     try {
-      return this.#instance.guarded(`“${guarantee}”`, asked, 'An invariant must not throw. Of an actor that is down the facts are {}')
+      return this.#instance.guarded(`“${guarantee}”`, asked, 'An invariant must not throw. An actor that is down has the facts {}')
     } catch (error) {
       this.failure ??= { atUs, guarantee: rulesKept, excerpt: (error as Error).message }
       return false

@@ -1,6 +1,6 @@
-// Loaded system: what a user's file says with `defineSystem`, checked, and as hosts need it.
+// Validates what a user's file passes to `defineSystem`, and converts it to the form that hosts need.
 //
-// Guarantee: nothing is accepted and ignored. What is wrong is one sentence, with the file's name and the way to the field.
+// Guarantee: no field is silently ignored. Each error is one sentence with the file name and the path of the field.
 
 import type { FaultName } from '../faults/index.js'
 import type { RestartPolicy } from '../runtime/actor/index.js'
@@ -26,7 +26,7 @@ export interface SystemMachine {
 }
 
 export interface LoadedSystem {
-  /** Of its file. */
+  /** The name of its file. */
   readonly name: string
   readonly compiled: Compiled
   readonly machines: readonly SystemMachine[]
@@ -67,7 +67,7 @@ export function loadSystem(compiled: Compiled): LoadedSystem {
   }
 }
 
-/** Of a system that was loaded before. */
+/** Requires a system that `loadSystem` has already validated. */
 export function placedIn(exported: unknown, address: string): { readonly actor: UserActor; readonly args: unknown } {
   const [machine = '', name = ''] = address.split('/')
   return (exported as System).machines[machine]?.[name] as never
@@ -89,16 +89,17 @@ function read(exported: unknown, file: string): Omit<LoadedSystem, 'name' | 'com
     })
     return { name: machine, hasDisk: true, children }
   })
-  if (machines.length > machinesMax || actors.size > actorsMax) fail(`a system has at most ${machinesMax} machines and ${actorsMax} actors`)
+  if (machines.length > machinesMax || actors.size > actorsMax)
+    fail(`a system can have at most ${machinesMax} machines and ${actorsMax} actors`)
   const [forMs, settleMs] = [length('forMs', forMsMin, system.forMs), length('settleMs', 1, system.settleMs)]
   const hasEventually = Object.keys(system.eventually ?? {}).length > 0
   return { hasEventually, machines, actors, addresses: [...actors.keys()], faults: faultsIn(system.faults), forMs, settleMs }
 }
 
 function actorIn(placed: unknown, address: string): UserActor {
-  if (!isObject(placed) || !isObject(placed.actor)) fail(`${address} is no actor with its arguments: write start(actor, args)`)
+  if (!isObject(placed) || !isObject(placed.actor)) fail(`${address} must be an actor with its arguments: write start(actor, args)`)
   const actor = only(placed.actor, `the actor at ${address}`, ['init', 'on', 'timers'])
-  if (typeof actor.init !== 'function') fail(`the actor at ${address} has no function init, which makes its state`)
+  if (typeof actor.init !== 'function') fail(`the actor at ${address} needs an init function, which creates its state`)
   functions(actor.on, `\`on\` of ${address}`)
   functions(actor.timers, `\`timers\` of ${address}`)
   plainCopy(placed.args, `${address} is started`, (deed, rule) => fail(`${deed}. ${rule}.`))
@@ -107,39 +108,39 @@ function actorIn(placed: unknown, address: string): UserActor {
 
 function faultsIn(faults: unknown): readonly FaultName[] {
   if (faults === undefined) return faultNames
-  if (!Array.isArray(faults)) fail(`faults is a list of names, such as ['kill', 'cut']`)
+  if (!Array.isArray(faults)) fail(`faults must be a list of names, such as ['kill', 'cut']`)
   for (const name of faults)
-    if (!faultNames.includes(name)) fail(`faults: ${faultRefusal(textOf(name)) ?? `${name} is no fault, it ends them`}`)
+    if (!faultNames.includes(name)) fail(`faults: ${faultRefusal(textOf(name)) ?? `${name} is not a fault: it ends faults`}`)
   return faults
 }
 
 function length(field: string, least: number, ms: unknown = lengthMsDefault): number {
   if (typeof ms === 'number' && Number.isInteger(ms) && ms >= least && ms <= lengthMsMax) return ms
-  return fail(`${field} is a whole number of milliseconds from ${least} to ${lengthMsMax}, not ${textOf(ms)}`)
+  return fail(`${field} must be a whole number of milliseconds from ${least} to ${lengthMsMax}, not ${textOf(ms)}`)
 }
 
 function named(all: unknown, field: string, reserved: string): [string, unknown][] {
   const entries = isObject(all) ? Object.entries(all) : []
-  if (entries.length === 0) fail(`${field} is an object with at least one entry: machines: { a: { store: start(store) } }`)
+  if (entries.length === 0) fail(`${field} must be an object with at least one entry: machines: { a: { store: start(store) } }`)
   for (const [name] of entries) {
     if (name === reserved) fail(`${field}: kabuki uses the name ${reserved} itself, so choose another`)
     if (!namePattern.test(name))
-      fail(`${field}: ${JSON.stringify(name)} is no name. Use up to 40 lower-case letters, digits and dashes, with a letter first`)
+      fail(
+        `${field}: ${JSON.stringify(name)} is not a valid name. Use up to 40 lower-case letters, digits and dashes, starting with a letter`
+      )
   }
   return entries
 }
 
 function functions(all: unknown, field: string): void {
   if (all === undefined) return
-  if (!isObject(all)) fail(`${field} is an object of functions, each under its name`)
-  for (const [name, one] of Object.entries(all)) if (typeof one !== 'function') fail(`${field}: ${JSON.stringify(name)} is no function`)
+  if (!isObject(all)) fail(`${field} must be an object that maps names to functions`)
+  for (const [name, one] of Object.entries(all)) if (typeof one !== 'function') fail(`${field}: ${JSON.stringify(name)} is not a function`)
 }
 
 function only(object: Fields, what: string, fields: readonly string[]): Fields {
   const other = Object.keys(object).find(key => !fields.includes(key))
-  return other === undefined
-    ? object
-    : fail(`${what} has a field ${JSON.stringify(other)}, which means nothing. There are ${fields.join(', ')}`)
+  return other === undefined ? object : fail(`${what} has an unknown field ${JSON.stringify(other)}. The fields are ${fields.join(', ')}`)
 }
 
 const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -1,4 +1,4 @@
-// Operations: the reads and writes that a user's clients recorded, and whether they are linearizable.
+// Collects the reads and writes that a user's clients record, and checks that they are linearizable.
 
 import { type RegisterOperation, searchRegister } from '../proof/check/index.js'
 import { addTo } from '../runtime/std/index.js'
@@ -76,6 +76,6 @@ export class Operations {
 }
 
 function lineOf({ client, kind, key, value, outcome, fromUs, untilUs }: Operation): string {
-  const until = outcome === 'unknown' ? 'no answer' : secondsOf(untilUs)
+  const until = outcome === 'unknown' ? 'no response' : secondsOf(untilUs)
   return `${secondsOf(fromUs)} to ${until}  ${client} ${kind === 'read' ? 'read' : 'wrote'} ${key} = ${value}`
 }

@@ -1,4 +1,4 @@
-// Plain: a copy of what leaves an actor, which is the same on both hosts, and after a way over the wire or the disk.
+// Copies the data that leaves an actor, so that it is the same on both hosts and after it crosses the network or a disk.
 
 import { type Breach, rules } from './rules.js'
 
@@ -29,7 +29,7 @@ function copyOf(value: unknown, depth: number, budget: { left: number }): unknow
   if (typeof value === 'string' || typeof value === 'boolean' || value === null) return value
   if (typeof value === 'number' && Number.isFinite(value)) return value + 0 // Without -0, which JSON loses.
   if (typeof value !== 'object') throw new NotPlain(typeof value === 'number' || value === undefined ? `${value}` : `a ${typeof value}`)
-  if (depth > depthMax) throw new NotPlain(`an object that holds itself, or is over ${depthMax} levels deep`)
+  if (depth > depthMax) throw new NotPlain(`an object that contains itself, or is over ${depthMax} levels deep`)
   let key: string | number = 0
   const prototype: unknown = Object.getPrototypeOf(value)
   if (!Array.isArray(value) && prototype !== Object.prototype && prototype !== null) throw new NotPlain(kindOf(value))

@@ -1,4 +1,4 @@
-// Run: all that the judge needs to know of a run of a user's system, on whichever host, as plain data.
+// The events of a run of a user's system, as plain data. They are all that is needed to check the run, on either host.
 
 import type { Facts } from '../runtime/actor/index.js'
 

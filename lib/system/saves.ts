@@ -1,6 +1,6 @@
-// Saves: what a user's actor keeps on disk. Each save is one record of the actor's journal, and the last whole record counts.
+// Stores a user actor's saved state. Each save is one journal record (length, CRC-32C and JSON), and the last complete record wins.
 //
-// A record is its length, its CRC-32C, and JSON. Guarantee: after any crash a life finds the last save that was durable, or a later one.
+// Guarantee: after any crash, the actor finds the last durable save or a later one.
 
 import { disk } from '../io/disk/index.js'
 import { ask, type Context, type Flow } from '../runtime/actor/index.js'

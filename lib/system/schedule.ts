@@ -1,7 +1,7 @@
-// Schedule: the faults of the catalogue that befall a user's system, with their times, drawn from a seed. The same for both hosts.
+// Derives a timed schedule of faults for a user's system from a seed, the same on both hosts. Each seed uses only some kinds of fault
+// (swarm testing: Groce et al., 2012).
 //
-// Guarantee: a shorter run, or one with fewer strikes, has the strikes that are left as they were, so shrinking only takes away.
-// Each seed uses some kinds of fault and not the others (swarm testing: Groce et al., 2012).
+// Guarantee: shortening a run or removing faults leaves the remaining faults unchanged, so shrinking only removes things.
 
 import { type Fault, type FaultName, kindNamed, kindOf, powerLossName, readFaultNames } from '../faults/index.js'
 import { integerBelow, type Random, seededRandom } from '../runtime/std/index.js'
@@ -55,12 +55,12 @@ const seedMask = 0x5bd1e995 // The world draws from the seed itself.
 export function faultRefusal(action: string): string | undefined {
   if (Object.hasOwn(drawn, action) || action === 'heal' || action === 'resume') return undefined
   const why = kindNamed(action) === undefined ? `there is no fault ${JSON.stringify(action)}` : whyNot(action)
-  return `${why}. A system of actors takes ${faultNames.join(', ')}`
+  return `${why}. A system of actors supports ${faultNames.join(', ')}`
 }
 
 function whyNot(name: string): string {
   if (name === 'skew') return 'skew sets the time of day, which these actors do not have'
-  return kindNamed(name) === undefined ? `${name} is not drawn for a system of actors` : `${name} needs Kubernetes`
+  return kindNamed(name) === undefined ? `${name} is not supported for a system of actors` : `${name} needs Kubernetes`
 }
 
 /** Reads `--faults`. Undefined: those of the system. */

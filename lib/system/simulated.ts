@@ -1,6 +1,6 @@
-// Simulated: a user's system in the simulator: as a cast, which the playground plays too, and as one whole run of a seed.
+// Runs a user's system in the simulator, either as a cast, which the playground also uses, or as one complete run of a seed.
 //
-// Guarantee: the run depends on the seed and the deeds alone, so a playground that is given both plays the very same run.
+// Guarantee: a run depends only on the seed and the injected faults, so the playground can reproduce it exactly.
 
 import type { SimulatedCast } from '../faults/sim/index.js'
 import { SimulatedCluster } from '../faults/sim/index.js'
@@ -15,7 +15,7 @@ import { faultRefusal, type ScheduleOptions, type Strike, scheduleOf } from './s
 /** That of actors/supervisor.ts, which lies above this folder. */
 export type SupervisorOf = (find: (name: string) => AnyActor) => AnyActor
 
-/** Of all actors, in a second of virtual time. A system that never rests would take minutes for each seed. */
+/** Counts all actors, per second of virtual time. Without a limit, a system that is never idle would take minutes per seed. */
 const turnsPerSecondMax = 10_000
 
 /** It is good for one world. */
@@ -27,7 +27,7 @@ export function castOf(system: LoadedSystem, supervisorOf: SupervisorOf, hear: (
     const now = Math.floor(timeline.nowUs / 1e6)
     turns = now === second && turns <= turnsPerSecondMax ? turns + 1 : 1
     second = now
-    return turns > turnsPerSecondMax ? `kept the system from resting: it took over ${turnsPerSecondMax} turns within a second` : undefined
+    return turns > turnsPerSecondMax ? `kept the system busy: it took over ${turnsPerSecondMax} turns within a second` : undefined
   }
   const actors = new Map(system.addresses.map(address => [actorNameOf(address), actorOf(system, address, { restlessness })]))
   return {

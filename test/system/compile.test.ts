@@ -1,4 +1,4 @@
-// A user's file: as people save it, with its imports; and what cannot be run, said with file and line.
+// Tests compiling a user's file and its imports, and that errors give the file and line.
 
 import t from 'tap'
 import { door, loaded, short } from './systems.js'
@@ -25,7 +25,7 @@ t.test('its relative imports, each with its own lines', async t => {
   const others = { 'parts/index.ts': `export * from './idle.js'`, 'parts/idle.ts': `export ${idle}`, 'lengths.json': '{ "forMs": 700 }' }
   t.equal((await loaded(text, others)).forMs, 700)
   const error = await loaded(text, { ...others, 'parts/idle.ts': '// one\r\n\r\nconst startMs = Date.now()' }).catch(error => error)
-  t.match(short(error.message), /^system.ts, as it was loaded, read the real clock \(Date.now\) at parts\/idle.ts:3/)
+  t.match(short(error.message), /^system.ts, while loading, read the real clock \(Date.now\) at parts\/idle.ts:3/)
 })
 
 const refused: readonly (readonly [string | Uint8Array, string])[] = [
@@ -33,26 +33,26 @@ const refused: readonly (readonly [string | Uint8Array, string])[] = [
   ['let a\r\rlet a', "system.ts:3: syntax error: Identifier 'a' has already been declared"],
   [Buffer.from('\n// ü', 'latin1'), 'system.ts: line 2 is not UTF-8'],
   [`\nimport fs from 'node:fs'; fs`, 'system.ts:2: node:fs cannot be imported'],
-  [`import './absent.js'`, 'system.ts:1: there is no file ./absent.js'],
-  [`import('./other.js')`, 'system.ts:1: import(…) gives a promise'],
+  [`import './absent.js'`, 'system.ts:1: cannot find ./absent.js'],
+  [`import('./other.js')`, 'system.ts:1: import(…) returns a promise'],
   ['await 1', 'system.ts:1: await cannot be used'],
   [
     `import { spawn } from 'kabuki/actors'; spawn()`,
-    'system.ts, as it was loaded, used spawn, which kabuki/actors does not export, at system.ts:1'
+    'system.ts, while loading, used spawn, which kabuki/actors does not export, at system.ts:1'
   ],
-  ['for (;;);', 'system.ts, as it was loaded, did not return within'],
+  ['for (;;);', 'system.ts, while loading, did not return within'],
   ['', 'system.ts: it exports no system'],
   ['export default { reconcile() {} }', 'system.ts: it is a controller'],
   ...(
     [
-      [ending('allways: {}'), 'the system has a field "allways", which means nothing'],
+      [ending('allways: {}'), 'the system has an unknown field "allways"'],
       [ending(`faults: ['terminate']`), 'faults: terminate needs Kubernetes'],
-      [ending('forMs: -1'), 'forMs is a whole number of milliseconds'],
-      [ending('', '{}'), 'machines is an object with at least one entry'],
+      [ending('forMs: -1'), 'forMs must be a whole number of milliseconds'],
+      [ending('', '{}'), 'machines must be an object with at least one entry'],
       [ending('', '{ root: { idle: start(idle) } }'), 'machines: kabuki uses the name root itself'],
-      [ending('', `{ a: { 'b/c': start(idle) } }`), 'machines.a: "b/c" is no name'],
-      [ending('', '{ a: { idle } }'), 'a/idle is no actor with its arguments'],
-      [ending('', '{ a: { idle: start({ on: {} }) } }'), 'the actor at a/idle has no function init'],
+      [ending('', `{ a: { 'b/c': start(idle) } }`), 'machines.a: "b/c" is not a valid name'],
+      [ending('', '{ a: { idle } }'), 'a/idle must be an actor with its arguments'],
+      [ending('', '{ a: { idle: start({ on: {} }) } }'), 'the actor at a/idle needs an init function'],
       [ending('', '{ a: { idle: start(idle, { peer: idle }) } }'), 'a/idle is started with a function in peer.init']
     ] as const
   ).map(([text, said]) => [`${door} ${idle} ${text}`, `system.ts: ${said}`] as const)

@@ -1,4 +1,4 @@
-// `kabuki/actors` is a promise for good: its names, and what its types let pass. The second test is for the compiler.
+// Tests the stable interface of `kabuki/actors`: its names, and what its types accept. The second test is for the compiler.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'

@@ -1,4 +1,4 @@
-// The examples of `kabuki/actors`: a seed finds each bug, and each twin keeps its promises while it gets work done under the same faults.
+// Tests the examples of `kabuki/actors`: a seed finds each bug, and each fixed version makes progress and passes under the same faults.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'

@@ -1,4 +1,4 @@
-// The verdict on a run, from its events alone.
+// Tests the verdict on a run, given only its events.
 
 import t from 'tap'
 import { Judge, type RunEvent } from '../../lib/system/index.js'

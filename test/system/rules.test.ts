@@ -1,4 +1,4 @@
-// What an actor gets that breaks a rule: one message that names it, what it handled, the line, and what to do instead.
+// Tests the error for a broken rule: one message that names the actor, what it was handling, the line, and what to do instead.
 
 import t from 'tap'
 import { door, loaded, runOf, short } from './systems.js'
@@ -10,38 +10,38 @@ const systemOf = (handler: string, top = '', fields = ''): string => `${door} ${
   export default defineSystem({ machines: { a: { server: start(server) }, b: { client: start(client) } }, faults: [], ${fields} })`
 
 const broken: readonly (readonly [handler: string, said: string, top?: string])[] = [
-  ['go: () => Date.now()', 'read the real clock (Date.now) at system.ts:2. An actor knows only its machine’s clock: use ctx.nowMs.'],
+  ['go: () => Date.now()', 'read the real clock (Date.now) at system.ts:2. An actor can only read its machine’s clock: use ctx.nowMs.'],
   ['go() { new Date(0); new Date() }', 'read the real clock (new Date()) at system.ts:2.'],
   ['go: () => now()', 'read the real clock (Date.now) at system.ts:2.', 'const { now } = Date'],
   ['go: () => globalThis.performance.now()', 'read the real clock (performance.now) at system.ts:2.'],
   [
     'go() { try { roll() } catch {} }',
-    'used real chance (Math.random) at system.ts:1, from system.ts:2.',
+    'used real randomness (Math.random) at system.ts:1, from system.ts:2.',
     'const roll = () => Math.random()'
   ],
   ['go() { setTimeout(() => {}, 1) }', 'used a real timer (setTimeout) at system.ts:2.'],
-  ['go() { if (process.env.DEBUG) {} }', 'reached for the host (process.env) at system.ts:2.'],
+  ['go() { if (process.env.DEBUG) {} }', 'accessed the host (process.env) at system.ts:2.'],
   ['async go() { await 1 }', 'called an async function at system.ts:2. A turn cannot wait for a promise'],
   ['go() { later() }', 'called an async function at system.ts:1, from system.ts:2.', 'const later = async () => ({})'],
   ['go: () => new Promise(() => {})', 'used a promise (Promise) at system.ts:2.'],
-  ['go: () => ({ all: [new Map()] })', 'answered with an instance of Map in all[0]. Only plain data leaves an actor'],
+  ['go: () => ({ all: [new Map()] })', 'answered with an instance of Map in all[0]. Only plain data can leave an actor'],
   [`go: ctx => ctx.tell(ctx.self, 'echo', { f() {} })`, 'sent echo to a/server with a function in f at system.ts:2.'],
-  ['go(ctx, state) { state.me = state; ctx.save(state) }', 'called ctx.save with an object that holds itself'],
+  ['go(ctx, state) { state.me = state; ctx.save(state) }', 'called ctx.save with an object that contains itself'],
   ['go: ctx => ctx.show({ share: 0 / 0 })', 'called ctx.show with NaN in share at system.ts:2.'],
   ['go: ctx => ctx.show({ list: [] })', 'showed {"list":[]} at system.ts:2.'],
   [
     `*go() { yield* sleep(1); console.log('so far', { n: 1 }); throw new Error('no') }`,
-    'threw Error: no at system.ts:2. An actor must not throw: to decline a request, return refuse(…).\nIt had logged: so far {"n":1}'
+    'threw Error: no at system.ts:2. An actor must not throw: to reject a request, return refuse(…).\nIt logged: so far {"n":1}'
   ],
-  ['go() { for (;;) try { while (true); } catch {} }', 'did not return within 5 million steps at system.ts:2. A turn has to return'],
+  ['go() { for (;;) try { while (true); } catch {} }', 'did not return within 5 million steps at system.ts:2. A turn must return'],
   ['go: () => both(60)', 'did not return within 5 million steps at system.ts:1.', 'const both = n => n && both(n - 1) + both(n - 1)'],
   [`go(ctx) { for (;;) ctx.tell(ctx.self, 'echo') }`, 'sent, saved, showed or logged over 2000 times in one turn at system.ts:2.'],
-  ['*go() { yield sleep(1) }', 'yielded a flow. Write yield* with its star'],
+  ['*go() { yield sleep(1) }', 'yielded a flow. Write yield* (with the star)'],
   ['*go() { yield* sleep() }', 'slept for undefined.'],
   [`*go(ctx) { yield* ask(ctx.self, 'echo') }`, 'asked a/server with a timeout of echo.'],
-  ['go() { count++ }', 'changed count, a variable of the module. Actors share nothing', 'let count = 0'],
-  ['go() { all.seen.push(1) }', 'changed an object of the module (', 'const all = { seen: [] }'],
-  ['go() { seen.add(1) }', 'changed a Set of the module at system.ts:2.', 'export const seen = new Set()'],
+  ['go() { count++ }', 'changed the module-level variable count. Actors share nothing', 'let count = 0'],
+  ['go() { all.seen.push(1) }', 'changed a module-level object (', 'const all = { seen: [] }'],
+  ['go() { seen.add(1) }', 'changed a module-level Set at system.ts:2.', 'export const seen = new Set()'],
   [
     `go: ctx => ctx.tell('a/sever', 'echo')`,
     'sent echo to a/sever, where there is no actor, at system.ts:2. The addresses are a/server, b/client.'
@@ -61,17 +61,14 @@ t.test('in a handler', async t => {
 
 t.test('a system that never rests', async t => {
   for (const handler of [`go: ctx => ctx.timer('tick', 0)`, `go: ctx => ctx.tell(ctx.self, 'go')`])
-    t.match(
-      runOf(await loaded(systemOf(handler))).verdict.failure?.excerpt,
-      /^a\/server, .* kept the system from resting: .* Let time pass/
-    )
+    t.match(runOf(await loaded(systemOf(handler))).verdict.failure?.excerpt, /^a\/server, .* kept the system busy: .* Let time pass/)
 })
 
 t.test('in an invariant', async t => {
   const table = [
     [`facts => facts['b/client'].a.b`, /^“always: it” threw TypeError: .* at system.ts:4\. An invariant must not throw/],
     [`facts => !facts['b/clint']?.ok`, /^“always: it” read the facts of b\/clint, where there is no actor, at system.ts:4/],
-    ['() => {}', /^“always: it” returned undefined\. An invariant returns true or false/]
+    ['() => {}', /^“always: it” returned undefined\. An invariant must return true or false/]
   ] as const
   for (const [invariant, said] of table)
     t.match(short(runOf(await loaded(systemOf('go() {}', '', `always: { it: ${invariant} }`))).verdict.failure?.excerpt ?? ''), said)

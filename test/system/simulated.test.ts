@@ -1,4 +1,4 @@
-// A user's system under faults: what is saved survives, shrinking only takes away, and a link plays the same run.
+// Tests a user's system under faults: saved state survives, shrinking only removes faults, and a link reproduces the run.
 
 import t from 'tap'
 import { supervisorOf } from '../../actors/supervisor.js'

@@ -1,4 +1,4 @@
-// Systems: files as a user writes them, compiled and run as `kabuki sim` does.
+// Compiles and runs user files in the same way as `kabuki sim`.
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

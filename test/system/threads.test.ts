@@ -1,4 +1,4 @@
-// `kabuki run`: a system on real threads feels each kind of fault, and the command ends with the judge's verdict.
+// Tests that `kabuki run` applies each kind of fault on real threads, and exits with the verdict.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

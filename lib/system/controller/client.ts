@@ -1,4 +1,4 @@
-// Client: the API as a user's controller sees it. Objects name their kinds, what is read is a copy, and a failure is thrown.
+// The API client of a user's controller. Objects carry their own kinds, reads return copies, and failures are thrown.
 
 import { type Informer, isNotFound, type Resource, type Result } from '../../kubernetes/client/index.js'
 import type { ControllerScope } from '../../kubernetes/controllers/index.js'
@@ -47,7 +47,7 @@ export class ControllerClient {
       return items.map(item => ({ ...item, apiVersion: kind.apiVersion, kind: kind.kind }))
     }
     const read = parseLabelSelector(labelSelector ?? '')
-    if (!read.ok) throw failure('BadRequest', `${JSON.stringify(labelSelector)} is no selector of labels: ${read.fault}`)
+    if (!read.ok) throw failure('BadRequest', `${JSON.stringify(labelSelector)} is not a valid label selector: ${read.fault}`)
     const isChosen = ({ metadata }: ApiObject): boolean =>
       (namespace === undefined || metadata.namespace === namespace) && matchesLabels(read.selector, metadata.labels)
     return copyOf([...informer.store.values()].filter(isChosen))
@@ -72,7 +72,7 @@ export class ControllerClient {
     return this.#replace(object, { subresource: 'status' })
   }
 
-  /** Of an object that was read only that one goes, not a later one of its name. */
+  /** If the object has a uid, only that object is deleted, not a later one with the same name. */
   *delete(object: KubernetesObject): Flow<void> {
     const resource = yield* this.#resourceOf(object)
     const at = nameIn(resource, object.metadata)
@@ -95,7 +95,8 @@ export class ControllerClient {
   *#resourceOf(kind: Kind): Flow<Resource> {
     if (!hasKind(kind)) throw failure('BadRequest', 'its first argument needs an apiVersion and a kind')
     const resource = this.#informerOf(kind)?.resource ?? (yield* this.#scope.kinds.find(kind.apiVersion, kind.kind))
-    if (resource === undefined) throw failure('NotFound', `the API does not answer, or serves no kind ${kind.kind} in ${kind.apiVersion}`)
+    if (resource === undefined)
+      throw failure('NotFound', `the API does not respond, or does not serve the kind ${kind.kind} in ${kind.apiVersion}`)
     return resource
   }
 }
@@ -113,9 +114,9 @@ function placed({ namespaced }: Resource, object: KubernetesObject, options: Non
   const namespace = namespaced ? object.metadata?.namespace || owner?.metadata?.namespace || 'default' : undefined
   const metadata = { ...object.metadata, namespace } as ApiObject['metadata']
   if (owner === undefined) return { ...object, metadata }
-  if (owner.metadata?.uid === undefined) throw failure('BadRequest', 'an owner is an object that was read: this one has no uid')
+  if (owner.metadata?.uid === undefined) throw failure('BadRequest', 'the owner has no uid: pass an object that you read from the API')
   if (owner.metadata.namespace !== undefined && owner.metadata.namespace !== namespace)
-    throw failure('BadRequest', `an owner in the namespace ${owner.metadata.namespace} can own only what is in that namespace`)
+    throw failure('BadRequest', `an owner in the namespace ${owner.metadata.namespace} can only own objects in that namespace`)
   const others = (metadata.ownerReferences ?? []).filter(({ uid }) => uid !== owner.metadata.uid)
   return { ...object, metadata: { ...metadata, ownerReferences: [...others, controllerReference(owner)] } }
 }

@@ -1,4 +1,4 @@
-// Definition: checks what a file exports as its controller. A field that is not known is refused: it would be ignored.
+// Validates the controller that a file exports. Unknown fields are rejected, so that they are not silently ignored.
 
 import type { Controller } from '../door/index.js'
 
@@ -16,14 +16,14 @@ export function checkedController(exported: unknown): Controller {
 
 function faultOf(exported: unknown): string | undefined {
   if (!isRecord(exported)) return "it exports no controller: write `export default defineController({ … })`, from 'kabuki/actors'"
-  if ('machines' in exported) return 'it exports a system, which runs without a cluster: `kabuki run` and `kabuki sim` take it'
+  if ('machines' in exported) return 'it exports a system, which runs without a cluster: use `kabuki run` or `kabuki sim`'
   const { name, owns = [], rules = [], reconcile } = exported
   const unknown = Object.keys(exported).find(field => !fields.includes(field))
-  if (unknown !== undefined) return `a controller has no field ${unknown}: there are ${fields.join(', ')}`
+  if (unknown !== undefined) return `a controller has no field ${unknown}: the fields are ${fields.join(', ')}`
   if (typeof name !== 'string') return "a controller needs a name, such as name: 'budgets'"
-  if (!isKind(exported.for)) return `\`for\` is the kind that it looks after, such as ${kindExample}`
-  if (!Array.isArray(owns) || !owns.every(isKind)) return `\`owns\` is a list of kinds, such as [${kindExample}]`
-  if (!Array.isArray(rules) || !rules.every(isRule)) return `\`rules\` is a list of the rules of a ClusterRole, such as [${ruleExample}]`
+  if (!isKind(exported.for)) return `\`for\` must be the kind that it reconciles, such as ${kindExample}`
+  if (!Array.isArray(owns) || !owns.every(isKind)) return `\`owns\` must be a list of kinds, such as [${kindExample}]`
+  if (!Array.isArray(rules) || !rules.every(isRule)) return `\`rules\` must be a list of ClusterRole rules, such as [${ruleExample}]`
   if (typeof reconcile !== 'function') return 'a controller needs `*reconcile(ctx, request) { … }`'
   return undefined
 }

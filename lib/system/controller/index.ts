@@ -1,4 +1,4 @@
-// controller: a user's controller (`defineController`), on the informers, work queue and client that ours have. Pure.
+// Runs a user's controller (`defineController`) on the built-in controllers' informers, work queue and client. It does no I/O.
 
 export { checkedController } from './definition.js'
 export { Reconciler } from './reconciler.js'

@@ -1,7 +1,7 @@
-// Reconciler: calls a user's `reconcile` for each object of its kind that changes, or whose owned objects do.
+// Calls a user's `reconcile` whenever an object of its kind, or an object that it owns, changes.
 //
-// Guarantee: the user's code waits for nothing but calls of its client, so all that it does passes the API server as its own user. What it
-// throws, and a rule that it breaks, end that one call: it is logged, shown as a problem if it lasts, and tried again after a back-off.
+// Guarantee: the user's code can only wait for client calls, so all its actions reach the API server under its own user. An exception or a
+// broken rule ends only that call, which is logged, shown as a problem if it persists, and retried after a back-off.
 
 import type { Informer, Resource, WorkQueue } from '../../kubernetes/client/index.js'
 import type { ControllerScope, Reconciled } from '../../kubernetes/controllers/index.js'
@@ -17,15 +17,15 @@ const methods = ['get', 'list', 'create', 'apply', 'update', 'updateStatus', 'de
 const callsMax = 10_000
 const lineCharsMax = 1_000
 
-const waitRule = 'A controller waits only by `yield* client.…`: to go on later, return { requeueAfterMs }'
+const waitRule = 'A controller can only wait with `yield* client.…`: to continue later, return { requeueAfterMs }'
 const flowRule = 'Write `*reconcile(ctx, request)`, and `yield*` before each call of the client'
 /** The rules that tell the actors of a system to use what a controller does not have. */
 const reworded: readonly (readonly [string, string])[] = [
   [rules.timers, waitRule],
   [rules.returns, waitRule],
   [rules.promises, flowRule],
-  [rules.shared, 'A controller remembers nothing: keep what changes in objects of the cluster'],
-  [rules.host, 'A controller reaches only the API, by ctx.client']
+  [rules.shared, 'A controller must be stateless: keep its state in API objects'],
+  [rules.host, 'A controller can only access the API, through ctx.client']
 ]
 
 /** What the user's flow yields. The reconciler performs it, outside the user's code. */
@@ -108,15 +108,15 @@ export class Reconciler {
 
   /** Returns `requeueAfterMs`. */
   *#run(who: string, request: Name): Flow<number | undefined> {
-    const guarded = <V>(work: () => V): V => this.#instance.guarded(who, work, 'It is tried again after a back-off')
+    const guarded = <V>(work: () => V): V => this.#instance.guarded(who, work, 'It is retried after a back-off')
     this.#unsent.clear()
     const flow: Generator<unknown, unknown> = guarded(() => this.#controller.reconcile(this.#context, request))
-    if (!isFlow(flow)) throw new Error(`${who} returned no flow. ${flowRule}.`)
+    if (!isFlow(flow)) throw new Error(`${who} did not return a flow. ${flowRule}.`)
     let next: IteratorResult<unknown, unknown> = guarded(() => flow.next())
     for (let calls = 0; next.done !== true; calls++) {
       if (calls === callsMax) throw new Error(`${who} did not return within ${callsMax} calls. ${waitRule}.`)
       const call = next.value
-      if (!(call instanceof Call)) throw new Error(`${who} waited for something else than its client. ${waitRule}.`)
+      if (!(call instanceof Call)) throw new Error(`${who} waited for something other than its client. ${waitRule}.`)
       this.#unsent.delete(call)
       next = guarded(yield* resumption(flow, call))
     }
@@ -141,7 +141,7 @@ function requeueMsOf(who: string, result: unknown): number | undefined {
   const afterMs = isRecord(result) && Object.keys(result).length === 1 ? result.requeueAfterMs : undefined
   // Without any wait it would be called again in the same turn, for ever.
   if (typeof afterMs === 'number' && afterMs >= 1 && Number.isFinite(afterMs)) return afterMs
-  throw new Error(`${who} returned what means nothing. Return nothing, or { requeueAfterMs } with 1 or more.`)
+  throw new Error(`${who} returned an invalid result. Return nothing, or { requeueAfterMs } with a value of 1 or more.`)
 }
 
 function ownerKey(object: ApiObject, { group, kind, namespaced }: Resource): string | undefined {

@@ -1,37 +1,40 @@
-// Contract of `kabuki/actors`: what an actor of a user is, and a system of them. Types only.
-//
-// Every name here is a promise for good. So it imports nothing, and is narrower than lib/runtime/actor/contract.ts, which may change.
+// The public types of `kabuki/actors`: a user's actor, and a system of actors. Every name here must stay compatible, so the file imports
+// nothing and exposes less than lib/runtime/actor/contract.ts, which may change.
 
 declare const accepts: unique symbol
 declare const refusal: unique symbol
 
 /**
- * Where an actor lives: `'machine/actor'`, a string. `Messages` says what that actor accepts, so that `ask` and `tell` are checked. A message
- * to an address where the system has no actor, or one without a handler for it, fails the run.
+ * An actor's address: the string `'machine/actor'`. `Messages` lists the messages that the actor accepts, so that `ask` and `tell` are
+ * type-checked. The run fails if a message is sent to an unknown address, or to an actor that has no handler for it.
  */
 export type Address<Messages> = string & { readonly [accepts]?: Messages }
 
 /**
- * Work that waits: a generator function, with `yield*` where other code has `await`. Each `yield*` ends a turn. The actor handles other
- * messages meanwhile, so its state may have changed when the flow goes on.
+ * Asynchronous work, written as a generator function with `yield*` in place of `await`. Each wait ends the current turn. The actor handles
+ * other messages meanwhile, so its state may have changed when the flow continues.
  */
 export type Flow<Result = void> = Generator<unknown, Result, any>
 
-/** What came of an `ask`. */
+/** The result of an `ask`. */
 export type Outcome<Value> =
   | { readonly ok: true; readonly value: Value }
   | {
       readonly ok: false
       readonly error: {
-        /** `timeout`, `down` (it died), `unreachable` (it does not run), `overloaded`, or what it gave to `refuse` or `doubt`. */
+        /**
+         * `timeout`, `down` (the receiver died), `unreachable` (it is not running), `overloaded`, or the code given to `refuse` or `doubt`.
+         */
         readonly code: string
-        /** True: the request took no effect, and never will. False: it may have, or may yet. A timeout is never definite. */
+        /**
+         * True if the request had no effect and never will. If false, it may have taken effect or may later. A timeout is never definite.
+         */
         readonly definite: boolean
         readonly detail: string
       }
     }
 
-/** What a handler returns instead of an answer. `refuse` and `doubt` make one. */
+/** An error that a handler returns instead of a response. Create one with `refuse` or `doubt`. */
 export interface Refusal {
   readonly [refusal]: true
 }
@@ -40,49 +43,51 @@ export type Body<Handler> = Handler extends (...body: infer All) => unknown ? Al
 export type Answer<Handler> = Handler extends (...body: never[]) => infer Value ? Value : never
 
 /**
- * All that an actor can do. Its methods note what is to be done, and it is done in that order when the turn ends.
+ * Everything that an actor can do. The methods queue their effects, which are applied in order when the turn ends.
  *
- * What is sent or saved is copied, and must be plain data, as JSON has it: null, booleans, finite numbers, strings, arrays and objects.
+ * Values that you send or save are copied, and must be plain JSON data: null, booleans, finite numbers, strings, arrays and objects.
  */
 export interface Context<State = any, Timer extends string = string> {
   /** This actor's address. */
   readonly self: Address<any>
-  /** Who sent the message that is being handled; otherwise `self`. */
+  /** The sender of the current message, or `self` if no message is being handled. */
   readonly from: Address<any>
-  /** This machine's clock, in milliseconds. It never runs back, but it begins anywhere: do not compare the clocks of two machines. */
+  /** This machine's monotonic clock, in milliseconds. Its origin is arbitrary, so do not compare the clocks of two machines. */
   readonly nowMs: number
-  /** From 0 up to 1, as `Math.random()`, but drawn from the seed of the run. */
+  /** Like `Math.random()`, but derived from the run's seed. */
   random(): number
-  /** Sends a message and waits for nothing. Nobody is told if it is lost. */
+  /** Sends a message without waiting for a response. The sender is not notified if it is lost. */
   tell<Messages, Type extends keyof Messages & string>(to: Address<Messages>, type: Type, ...body: Body<Messages[Type]>): void
-  /** Has that function of the actor's `timers` called once, after so long. Setting a timer again replaces it. */
+  /** Calls the named function in the actor's `timers` once, after the delay. Setting a timer again replaces it. */
   timer(name: Timer, delayMs: number): void
   /** Starts a flow, which runs until it returns or the actor dies. */
   run(flow: Flow<unknown>): void
   /**
-   * Writes that part of the state to disk, in place of all that was saved before. The next `init` gets it. What the turn sends, answers
-   * or shows after this call takes effect only once it is on disk.
+   * Writes the given part of the state to disk, replacing everything saved before. The next `init` receives it. Anything that the turn
+   * sends, returns or shows after this call takes effect only once the data is on disk.
    */
   save(state: Partial<State>): void
-  /** What invariants and the page see of this actor, in place of what it showed before. It is gone when the actor dies. */
+  /** Publishes facts for invariants and the dashboard, replacing the previous ones. They are cleared when the actor dies. */
   show(facts: { readonly [name: string]: string | number | boolean | undefined }): void
-  /** A line for the page, and for `kabuki sim` of one seed. */
+  /** Logs a line, which the dashboard shows and `kabuki sim` prints for a single seed. */
   log(text: string): void
 }
 
 /**
- * An actor has a state that nobody else can touch, and handles one message or timer at a time. Each such call is a turn.
+ * An actor has private state, and handles one message or timer at a time. Each such call is a turn.
  *
  * - `Messages`: an interface with a method for each message, such as `put(body: { value: number }): boolean`. It takes at most one
- *   argument, and returns the answer.
- * - `Args`: what `start` hands to `init`.
- * - `State`: what `init` returns. Handlers change it in place.
- * - `Timer`: the names of its timers, if the compiler is to check them.
+ *   argument, and returns the response.
+ * - `Args`: the value that `start` passes to `init`.
+ * - `State`: the value that `init` returns. Handlers modify it in place.
+ * - `Timer`: the names of the timers, if you want them type-checked.
  */
 export interface Actor<Messages = object, Args = void, State = void, Timer extends string = string> {
-  /** Makes the state: at the start, and again after each death. `saved` is what the actor last gave to `ctx.save`, if anything. */
+  /** Creates the state, at the first start and after each restart. `saved` is the last value passed to `ctx.save`, if any. */
   readonly init: (ctx: Context<State, Timer>, args: Args, saved: Partial<State> | undefined) => State
-  /** A handler returns its answer or a `Refusal`. One that has to wait is a flow; it runs to its end even if the caller gives up. */
+  /**
+   * Each handler returns a response or a `Refusal`. A handler that waits is a flow, and runs to completion even if the caller times out.
+   */
   readonly on: {
     readonly [Type in keyof Messages]: (
       ctx: Context<State, Timer>,
@@ -90,20 +95,20 @@ export interface Actor<Messages = object, Args = void, State = void, Timer exten
       ...body: Body<Messages[Type]>
     ) => Answer<Messages[Type]> | Refusal | Flow<Answer<Messages[Type]> | Refusal>
   }
-  /** What `ctx.timer` names. Each may be a flow. */
+  /** The functions that `ctx.timer` can schedule. Each may be a flow. */
   readonly timers?: { readonly [Name in Timer]: (ctx: Context<State, Timer>, state: State) => void }
 }
 
-/** What each actor shows, by its address. Of one that is down, or has shown nothing, it is `{}`. */
+/** The facts that each actor shows, by address. An actor that is down or has shown nothing has `{}`. */
 export interface Facts {
   readonly [address: string]: { readonly [name: string]: string | number | boolean | undefined }
 }
 
-/** Actors on machines, what may go wrong, and what must hold anyway. */
+/** A distributed system: actors on machines, the faults to inject, and the invariants that must hold. */
 export interface System {
-  /** By machine and by name: `{ a: { store: start(store) } }` runs an actor at `a/store`. A supervisor starts again what dies. */
+  /** Actors by machine and name: `{ a: { store: start(store) } }` runs an actor at `a/store`. A supervisor restarts actors that die. */
   readonly machines: { readonly [machine: string]: { readonly [name: string]: { readonly actor: object; readonly args: unknown } } }
-  /** The faults that a seed draws from. Default: all of these. */
+  /** The faults that may be injected. Default: all of them. */
   readonly faults?: readonly (
     | 'kill'
     | 'pause'
@@ -118,15 +123,15 @@ export interface System {
     | 'fill-disk'
     | 'fail-disk'
   )[]
-  /** By name, what must be true at every moment. */
+  /** Named invariants that must hold at every moment. */
   readonly always?: { readonly [name: string]: (facts: Facts) => boolean }
   /**
-   * By name, what must be true once the faults are over: at some moment in the second half of `settleMs`, while all actors run.
-   * `atHealing` has the facts of the moment when the faults ended, to tell whether there was progress since. An actor may have been down then.
+   * Named conditions that must hold after the faults end: at some moment in the second half of `settleMs`, while all actors are running.
+   * Use `atHealing`, the facts from when the faults ended, to check for progress. An actor may have been down at that time.
    */
   readonly eventually?: { readonly [name: string]: (facts: Facts, atHealing: Facts) => boolean }
-  /** How long faults strike. Default: 5,000. */
+  /** How long faults are injected, in milliseconds. Default: 5,000. */
   readonly forMs?: number
-  /** How long the run goes on after all faults are healed. Default: 5,000. */
+  /** How long the run continues after all faults are healed, in milliseconds. Default: 5,000. */
   readonly settleMs?: number
 }

@@ -1,21 +1,20 @@
-// Controller of `kabuki/actors`: an actor of a user that joins a running cluster. Its words are those of controller-runtime.
-//
-// Every name here is a promise for good.
+// The controller types of `kabuki/actors`. A controller is a user's actor that joins a running cluster. The terms follow
+// controller-runtime, and every name here must stay compatible.
 // biome-ignore-all lint/suspicious/noExplicitAny: what an object holds depends on its kind, which the caller knows.
 
 import type { Flow } from './contract.js'
 
-/** The default export of a file that `kabuki controller add` takes. */
+/** Defines a controller. Make it the default export of the file that you pass to `kabuki controller add`. */
 export const defineController = (controller: Controller): Controller => controller
 
 export interface Controller {
-  /** Lower-case letters, digits and `-`. It runs on a machine of its own, `controller-NAME`. */
+  /** Lower-case letters, digits and `-`. The controller runs on its own machine, `controller-NAME`. */
   readonly name: string
-  /** The kind that it looks after: `reconcile` is called for each such object that is there, changes or goes. */
+  /** The kind to reconcile. `reconcile` is called for each existing object, and whenever one is created, changed or deleted. */
   readonly for: Kind
-  /** Kinds that it makes: when such an object changes or goes, `reconcile` is called for its `owner`. */
+  /** The kinds that the controller creates. When such an object changes or is deleted, `reconcile` is called for its `owner`. */
   readonly owns?: readonly Kind[]
-  /** What it may do beside reading the kinds of `for` and `owns`, as in a ClusterRole. All else is forbidden. */
+  /** Its permissions, as ClusterRole rules. It can always read the kinds in `for` and `owns`. Everything else is forbidden. */
   readonly rules?: readonly {
     readonly apiGroups: readonly string[]
     readonly resources: readonly string[]
@@ -23,8 +22,8 @@ export interface Controller {
     readonly resourceNames?: readonly string[]
   }[]
   /**
-   * Makes the cluster as that object asks. It is told which object, never what happened to it, and for one object at a time. If it throws,
-   * it is called again after a back-off. `requeueAfterMs` has it called again after that time on the cluster's clock, or sooner.
+   * Brings the cluster to the state that the object specifies. It gets the object's name, not the event, and handles one object at a time.
+   * If it throws, it is retried after a back-off. Return `requeueAfterMs` to be called again within that time on the cluster's clock.
    */
   readonly reconcile: (ctx: ControllerContext, request: Name) => Flow<void | undefined | { readonly requeueAfterMs: number }>
 }
@@ -33,31 +32,31 @@ export interface ControllerContext {
   readonly client: Client
   /** The cluster's clock, in milliseconds since 1970. */
   readonly nowMs: number
-  /** From 0 up to 1, as `Math.random()`. */
+  /** Returns a number from 0 to less than 1, like `Math.random()`. */
   random(): number
-  /** A line for the controller's log, and for the page. */
+  /** Writes a line to the controller's log, which the dashboard also shows. */
   log(text: string): void
 }
 
 /**
- * Each method is a flow: `yield* client.get(…)`. What fails throws an Error with the API's `reason`, such as `Conflict` or `Forbidden`.
- * Objects are copies, to be changed at will. The kinds of `for` and `owns` are read from a cache, which may lie behind the API, but has
- * what earlier calls of `reconcile` wrote.
+ * Each method is a flow: `yield* client.get(…)`. A failure throws an Error with the API's `reason`, such as `Conflict` or `Forbidden`.
+ * Returned objects are copies that you may modify. The kinds in `for` and `owns` are read from a cache, which may lag behind the API but
+ * includes the writes of earlier `reconcile` calls.
  */
 export interface Client {
-  /** Undefined: there is no such object. */
+  /** Returns undefined if the object does not exist. */
   get(kind: Kind, name: Name): Flow<KubernetesObject | undefined>
-  /** Without a namespace: of all. */
+  /** Lists all namespaces unless you give one. */
   list(kind: Kind, options?: { readonly namespace?: string | undefined; readonly labelSelector?: string }): Flow<KubernetesObject[]>
-  /** `owner` becomes its controller: it is deleted with that object. */
+  /** `owner` becomes the new object's controller, so the object is deleted along with it. */
   create(object: KubernetesObject, options?: { readonly owner?: KubernetesObject }): Flow<KubernetesObject>
-  /** Server-side apply: creates it, or sets these fields, also if others have set them. It needs the verbs `create` and `patch`. */
+  /** Server-side apply: creates the object or sets these fields, overriding other managers. It needs the verbs `create` and `patch`. */
   apply(object: KubernetesObject, options?: { readonly owner?: KubernetesObject }): Flow<KubernetesObject>
   /** Fails with `Conflict` if the object has changed since it was read. */
   update(object: KubernetesObject): Flow<KubernetesObject>
-  /** The same for its `status`. It needs `update` on the resource `PLURAL/status`. */
+  /** Like `update`, but for `status`. It needs the verb `update` on the resource `PLURAL/status`. */
   updateStatus(object: KubernetesObject): Flow<KubernetesObject>
-  /** One that is gone already is no failure. */
+  /** Succeeds if the object is already gone. */
   delete(object: KubernetesObject): Flow
 }
 
@@ -67,7 +66,7 @@ export interface Kind {
   readonly kind: string
 }
 
-/** Without a namespace it is in `default`, if its kind has namespaces. */
+/** For namespaced kinds, `namespace` defaults to `default`. */
 export interface Name {
   readonly namespace?: string | undefined
   readonly name: string

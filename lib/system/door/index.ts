@@ -1,6 +1,5 @@
-// door: `kabuki/actors`. Write actors, say on which machines they run, and have them run on threads or in the simulator.
-//
-// Every name here is a promise for good; test/system/door.test.ts lists them.
+// The entry point of `kabuki/actors`, for writing actors that run on threads or in the simulator. Every name here must stay compatible;
+// test/system/door.test.ts lists them.
 
 import { Refusal as Declined } from '../../runtime/actor/index.js'
 import type { Actor, Address, Answer, Body, Flow, Outcome, Refusal, System } from './contract.js'
@@ -8,10 +7,10 @@ import type { Actor, Address, Answer, Body, Flow, Outcome, Refusal, System } fro
 export type { Actor, Address, Context, Facts, Flow, Outcome, Refusal, System } from './contract.js'
 export { type Client, type Controller, defineController, type KubernetesObject } from './controller.js'
 
-/** The default export of a file that `kabuki sim`, `kabuki run` and `kabuki playground` take. */
+/** Defines a system. Make it the default export of the file that you pass to `kabuki sim`, `kabuki run` or `kabuki playground`. */
 export const defineSystem = (system: System): System => system
 
-/** An actor with the arguments of its `init`, for the `machines` of a system. */
+/** Pairs an actor with the arguments for its `init`. Use it in the `machines` of a system. */
 export function start<Messages, Args, State, Timer extends string>(
   actor: Actor<Messages, Args, State, Timer>,
   ...args: undefined extends Args ? [args?: NoInfer<Args>] : [args: NoInfer<Args>]
@@ -20,7 +19,7 @@ export function start<Messages, Args, State, Timer extends string>(
 }
 
 /**
- * Sends a message and waits for its answer, at most `timeoutMs`. It never throws: a failure is an outcome.
+ * Sends a message and waits up to `timeoutMs` for the response. It never throws: a failure is returned as an outcome.
  *
  * @example
  * const got = yield* ask(store, 200, 'get', { key: 'x' })
@@ -35,22 +34,22 @@ export function* ask<Messages, Type extends keyof Messages & string>(
   return yield { step: 'ask', to, type, body: body[0], timeoutMs }
 }
 
-/** Waits so long, by this machine's clock: `yield* sleep(100)`. */
+/** Waits for the given time on this machine's clock: `yield* sleep(100)`. */
 export function* sleep(delayMs: number): Flow {
   yield { step: 'sleep', clock: 'real', delayMs }
 }
 
-/** For a handler to return: the request fails, and its caller may rely on it that nothing was done. */
+/** Return this from a handler to fail the request definitely: the caller can rely on it having had no effect. */
 export const refuse = (code: string, detail = ''): Refusal => new Declined(code, detail) as unknown as Refusal
 
-/** For a handler to return: the request fails, but may have taken effect, as when the handler's own `ask` timed out. */
+/** Return this from a handler if the request failed but may have taken effect, for example when the handler's own `ask` timed out. */
 export const doubt = (code: string, detail = ''): Refusal => new Declined(code, detail, false) as unknown as Refusal
 
 /**
- * Runs a client's request, and records it as a read or a write of a key. The run fails unless all that was recorded is linearizable: each
- * operation seems to take effect at one moment between its start and its end, and a read returns the last value written before it.
+ * Runs a client's request and records it as a read or write of a key. The run fails unless the recorded history is linearizable: each
+ * operation appears to take effect at one moment between its start and end, and a read returns the last value written before it.
  *
- * A read answers the value, or null if the key was never written. A write that fails without being `definite` may take effect at any later time.
+ * A read must return the value, or null if the key was never written. A write whose failure is not `definite` may take effect later.
  *
  * @example
  * yield* record({ write: 'x', value: 7 }, ask(store, 200, 'put', { key: 'x', value: 7 }))

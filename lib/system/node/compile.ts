@@ -1,6 +1,6 @@
-// Compile: a user's file, TypeScript or JavaScript, with its relative imports, as the text of one ES module (../compiled.ts).
+// Compiles a user's TypeScript or JavaScript file and its relative imports into one ES module (../compiled.ts). Types are not checked.
 //
-// Guarantee: every line keeps its place within its file. What cannot be compiled is one sentence with file and line. Types are not checked.
+// Guarantee: line numbers within each file are preserved. Each error is one sentence with the file and line.
 
 import { readFileSync, statSync } from 'node:fs'
 import * as path from 'node:path'
@@ -19,7 +19,7 @@ export function compile(file: string): string {
   const kind = statSync(first, { throwIfNoEntry: false })
   if (kind === undefined) throw new Error(`${file} does not exist`)
   if (!kind.isFile() || !extensions.includes(path.extname(first).toLowerCase()))
-    throw new Error(`${file} is no file of TypeScript or JavaScript: name one that ends in .ts or .js`)
+    throw new Error(`${file} is not a TypeScript or JavaScript file: name one that ends in .ts or .js`)
   const paths = [first]
   let text = 'export const files = ['
   for (const source of paths) {
@@ -39,7 +39,7 @@ export function compile(file: string): string {
 }
 
 function read(file: string): string {
-  if (statSync(file).size > fileBytesMax) throw new SourceError(0, `it has more than ${fileBytesMax >> 20} MiB`)
+  if (statSync(file).size > fileBytesMax) throw new SourceError(0, `the file is larger than ${fileBytesMax >> 20} MiB`)
   const bytes = readFileSync(file)
   try {
     return savedText(bytes).replace(/\r\n?/g, '\n')
@@ -56,10 +56,10 @@ function importsOf(importer: string, { imports }: Translated, paths: string[]): 
     if (!/^\.\.?(\/|$)/.test(name))
       throw new SourceError(
         line,
-        `${name} cannot be imported. This file also runs in the simulator, so it has only ${doorName} and your own files`
+        `${name} cannot be imported. This file also runs in the simulator, so it can only import ${doorName} and your own files`
       )
     const found = resolved(path.resolve(path.dirname(importer), name))
-    if (found === undefined) throw new SourceError(line, `there is no file ${name} of TypeScript, JavaScript or JSON`)
+    if (found === undefined) throw new SourceError(line, `cannot find ${name} as a TypeScript, JavaScript or JSON file`)
     if (!paths.includes(found) && paths.push(found) > filesMax) throw new SourceError(line, `more than ${filesMax} files are imported`)
     places[name] = paths.indexOf(found)
   }

@@ -1,4 +1,4 @@
-// importCompiled: the text that `compile` wrote, as a module of this thread.
+// Imports the text that `compile` produced as a module in this thread.
 
 import type { Compiled } from '../index.js'
 

@@ -1,4 +1,4 @@
-// system/node: reads and compiles a user's file.
+// Reads and compiles a user's file.
 
 export { compile } from './compile.js'
 export { importCompiled } from './import-compiled.js'

@@ -1,5 +1,5 @@
-// Translate: one file of a user as the body of a function. Sucrase takes away its types and makes CommonJS of it; acorn then finds what
-// it imports, its variables, and the places for probes, by which a turn that never returns is ended in any thread and without a clock.
+// Translates one user file into a function body. Sucrase strips the types and converts it to CommonJS. Acorn then finds its imports, its
+// variables, and the places for probes, which stop an endless turn in any thread without needing a clock.
 
 import { type AnyNode, type Program, parse } from 'acorn'
 import { transform } from 'sucrase'
@@ -36,8 +36,7 @@ export function translate(source: string, extension: string): Translated {
     if (refusal !== undefined) throw new SourceError(line, refusal)
     if (node.type === 'CallExpression' && node.callee.type === 'Identifier' && node.callee.name === 'require') {
       const [name] = node.arguments
-      if (name?.type !== 'Literal' || typeof name.value !== 'string')
-        throw new SourceError(line, 'require takes a name that is written out')
+      if (name?.type !== 'Literal' || typeof name.value !== 'string') throw new SourceError(line, 'require needs a string literal')
       imports.push({ name: name.value, line })
     }
     insertions.push(...probesFor(node))
@@ -61,8 +60,8 @@ function parsed(source: string, isTyped: boolean): { readonly code: string; read
 }
 
 function refusalOf(node: AnyNode, isInFunction: boolean): string | undefined {
-  if (node.type === 'ImportExpression') return 'import(…) gives a promise, which actors cannot wait for: import it at the top'
-  if (node.type === 'MetaProperty' && node.meta.name === 'import') return 'import.meta is not there: this file also runs in a browser'
+  if (node.type === 'ImportExpression') return 'import(…) returns a promise, which actors cannot wait for: import it at the top'
+  if (node.type === 'MetaProperty' && node.meta.name === 'import') return 'import.meta is not available: this file also runs in a browser'
   const isAwait = node.type === 'AwaitExpression' || (node.type === 'ForOfStatement' && node.await)
   return isAwait && !isInFunction ? 'await cannot be used: actors wait in flows, with yield*' : undefined
 }

@@ -1,4 +1,4 @@
-// Calls: what each actor is handling now, in memory that all threads share. A thread that hangs cannot say so itself.
+// Records what each actor is handling in memory that all threads share, because a hung thread cannot report this itself.
 
 const slotBytes = 256 // Its length, then the text.
 const encoder = new TextEncoder()

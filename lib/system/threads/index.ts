@@ -1,4 +1,4 @@
-// system/threads: a user's system on real worker threads, with real journals, under the same schedule and judge as in the simulator.
+// Runs a user's system on worker threads with real journals, using the same fault schedule and checks as the simulator.
 
 export type { Sighting } from './sightings.js'
 export { runOnThreads, type ThreadsRun } from './threads-run.js'

@@ -1,7 +1,7 @@
-// Sightings: what happens in a run on threads, as lines of one file that every thread appends to and the main thread reads.
+// Logs the events of a run on threads to one file, which every thread appends to and the main thread reads.
 //
-// Guarantee: a cause stands before what comes of it, whichever threads they are in, and a thread that is killed loses nothing that it has
-// noted. Messages to the main thread promise neither, and the judge would blame the system for an order in which nothing happened.
+// Guarantee: a cause is logged before its effects across all threads, and a killed thread loses nothing that it logged. Messages to the
+// main thread guarantee neither, so the checker could report violations for an order of events that never happened.
 
 import { closeSync, openSync, readSync, writeSync } from 'node:fs'
 import { StringDecoder } from 'node:string_decoder'

@@ -1,4 +1,4 @@
-// System worker: the thread of one machine of a user's system.
+// The worker thread for one machine of a user's system.
 
 import { getEnvironmentData } from 'node:worker_threads'
 import { disk } from '../../io/disk/node/port.js'

@@ -1,6 +1,7 @@
-// Threads run: starts a system with a thread for each machine, injects the faults of a schedule at their times, and has the judge hear it all.
+// Starts a system with one thread per machine, injects the scheduled faults, and passes all events to the checker. A run is not
+// reproducible: the seed determines the faults, but not the order of messages.
 //
-// Guarantee: it ends at the first failure, and leaves no thread and no file. It does not repeat: a seed draws the faults, not the order of messages.
+// Guarantee: the run stops at the first failure, and leaves no threads or files behind.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

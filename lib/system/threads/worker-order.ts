@@ -1,4 +1,4 @@
-// Worker order: what the threads of a system find in their environment data.
+// The environment data that the worker threads of a system receive.
 
 import type { SightingsPlace } from './sightings.js'
 
