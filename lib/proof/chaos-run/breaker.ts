@@ -1,6 +1,6 @@
-// Breaker: injects the faults of a plan on a running cluster, each at its time or as soon after it as the cluster answers.
+// Injects the faults of a plan into a running cluster, each at its time or as soon afterwards as the cluster responds.
 //
-// Guarantee: it ends every fault that it began, by its id, and no other.
+// Guarantee: it ends every fault that it started, by id, and no others.
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,7 +17,7 @@ const patienceMs = 1_000
 export class Breaker {
   /** Those whose time has come. */
   readonly drawn: LiveFault[] = []
-  /** Of those, the ones that were refused: mostly of a controller that did not run then. */
+  /** The drawn faults that were rejected, usually because their controller was not running. */
   readonly refused: LiveFault[] = []
   readonly #target: Target
   readonly #listener: FaultListener

@@ -1,6 +1,5 @@
-// Connection: the API over HTTPS as kubectl uses it: the administrator's certificate, HTTP/2 or HTTP/1.1.
-//
-// A failure says whether anything may have happened: what was not sent did not; what was sent and not answered may have.
+// Connects to the API over HTTPS like kubectl, with the administrator's certificate and HTTP/2 or HTTP/1.1. Each failure says whether it is
+// definite: an unsent request had no effect, but one that was sent and got no response may have.
 
 import * as http2 from 'node:http2'
 import * as https from 'node:https'
@@ -183,7 +182,7 @@ export class Connection {
     const asked = this.#session
     const known = await asked?.catch(() => undefined)
     if (known !== undefined && !known.closed && !known.destroyed) return known
-    // Of all who waited for it, only the first opens the next one.
+    // Only the first of the waiting callers opens the next session.
     if (this.#session === asked || this.#session === undefined) this.#session = this.#open()
     return await this.#session
   }

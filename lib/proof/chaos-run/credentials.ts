@@ -1,4 +1,4 @@
-// Credentials: where the API of a running cluster is, and the certificates of its administrator. Not from its kubeconfig, which kubectl rewrites.
+// Reads a running cluster's API address and administrator certificates. It avoids the kubeconfig, because kubectl rewrites that.
 
 import { readFileSync } from 'node:fs'
 import * as path from 'node:path'

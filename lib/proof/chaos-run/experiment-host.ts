@@ -1,4 +1,4 @@
-// Experiment host: a cluster on threads as an experiment uses it: the API over HTTPS, all else by the control socket.
+// The experiment host for a cluster on threads. It uses HTTPS for the API, and the control socket for everything else.
 
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
@@ -28,7 +28,7 @@ export interface LiveExperimentOptions {
   onProgress(doing: string, checks: readonly Check[]): void
 }
 
-/** Of what a command prints, so many characters at the end are kept. */
+/** How many trailing characters of a command's output are kept. */
 const outputLengthMax = 4_096
 
 export async function runOnThreads(experiment: Experiment, options: LiveExperimentOptions): Promise<Report> {

@@ -1,9 +1,8 @@
-// Fault plan: what befalls a running cluster, drawn from a seed out of the catalogue of faults and the moves of the cluster's clock.
+// Derives the faults and clock changes of a chaos run from a seed. A target's role is chosen first, so that the single apiserver is hit as
+// often as all the controllers together.
 //
-// Guarantee: the same seed and the same machines give the same faults, on the same targets, at the same times. Nothing is drawn from what a
-// cluster does, such as who leads: that differs from run to run. Pods come and go, so a fault of a pod has only a number that picks one.
-//
-// Targets are drawn by what they are first, so that the one apiserver is hit as often as the many controllers together.
+// Guarantee: the same seed and machines give the same faults, targets and times. Nothing depends on runtime state such as who leads, which
+// differs between runs. Pods come and go, so a pod fault carries only a number that picks one.
 
 import { catalogue, type Fault, type FaultKind, type FaultName, formatFault, kindOf, optionsOf } from '../../faults/index.js'
 import { machineOf } from '../../runtime/actor/index.js'

@@ -1,4 +1,4 @@
-// live: chaos against a running cluster, with real clients, and its verdict.
+// Implements `kabuki chaos run`: random faults against a running cluster with real clients, and the verdict.
 
 export { Connection } from './connection.js'
 export { credentialsOf } from './credentials.js'

@@ -1,4 +1,4 @@
-// Object reader: the nodes, workloads and warnings of a running cluster, read as any client reads them.
+// Reads the nodes, workloads and warnings of a running cluster through the API, like any client.
 
 import { type Resource, resourcePath, resources } from '../../kubernetes/client/index.js'
 import type { ClusterStatus, Seen } from '../../kubernetes/health/index.js'
@@ -19,7 +19,7 @@ export class ObjectReader {
   /** Never rejects: what cannot be read is a problem, too. */
   async read(status: ClusterStatus): Promise<Seen['objects']> {
     const isServed = status.actors.some(({ actor, state, ready }) => actor === 'apiserver' && state === 'running' && ready === true)
-    if (!isServed) return 'No apiserver serves.'
+    if (!isServed) return 'No apiserver is ready.'
     try {
       this.#connection ??= new Connection(credentialsOf(status), 'HTTP/2')
       const lists = []
@@ -41,7 +41,7 @@ async function list(connection: Connection, resource: Resource): Promise<Exclude
   const path = `${resourcePath(resource)}?resourceVersion=0${resource === events ? '&fieldSelector=type%3DWarning' : ''}`
   const answer = await connection.request({ method: 'GET', path, headers: toolHeaders }, timeoutMs)
   if (!answer.ok && answer.error.code === 404) return [] // Its group is switched off.
-  if (!answer.ok) throw new Error(`The API does not list ${resource.plural}: ${answer.error.message}`)
+  if (!answer.ok) throw new Error(`The API failed to list ${resource.plural}: ${answer.error.message}`)
   return (answer.value as { readonly items: readonly TracedObject[] }).items.map(item => {
     const key = [resource.plural, item.metadata.namespace, item.metadata.name].filter(Boolean).join('/')
     return { key, object: { ...item, kind: resource.kind }, atUs: 0 }

@@ -1,5 +1,5 @@
-// Prober: calls a Service of a running cluster at a steady pace. A call does not wait for the one before it, so the share of the calls
-// that were answered is the share of the time in which the Service answered.
+// Calls a Service of a running cluster at a steady rate. Calls do not wait for each other, so the fraction of successful calls equals the
+// fraction of time that the Service was available.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Probe, type ProbeAnswer, ProbeTally, probeEveryMs } from '../probe/index.js'
@@ -29,7 +29,7 @@ export class Prober {
     for (const untilMs = performance.now() + withinMs; signal?.aborted !== true; await sleep(probeEveryMs)) {
       const { isAnswered, why } = await this.#call()
       if (isAnswered) return
-      if (performance.now() > untilMs) throw new Error(`${this.probe.text} does not answer: ${why}`)
+      if (performance.now() > untilMs) throw new Error(`${this.probe.text} does not respond: ${why}`)
     }
   }
 

@@ -1,5 +1,5 @@
-// Round: users and watchers of a running cluster over HTTPS, while it is broken; then all is healed and has to become what was asked
-// for; then the verdict. A long run is many rounds, each in a namespace of its own, so that what is kept of it is bounded.
+// In a round, clients write and watch over HTTPS while faults are injected. Then the faults are healed, the cluster must converge, and the
+// history is checked. A long run consists of many rounds, each in its own namespace, which bounds memory use.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Resource, resourcePath, resources } from '../../kubernetes/client/index.js'
@@ -35,7 +35,7 @@ const pollMs = 250
 /** With so many the users of a round stop: what is kept of it stays below some hundred megabytes. */
 const operationsMax = 60_000
 
-export const convergence = 'once all faults have ended, the cluster becomes what was asked for'
+export const convergence = 'after all faults end, the cluster reaches its desired state'
 
 export class Round {
   readonly recorder: ApiRecorder
@@ -69,7 +69,7 @@ export class Round {
   async start(): Promise<void> {
     const { namespace } = this.#options
     const body = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
-    await this.#until('its namespace', catchUpMs, async () => {
+    await this.#until('creating the namespace', catchUpMs, async () => {
       const made = await this.#ask('POST', resourcePath(resources.namespaces), body)
       return made.ok || made.error.reason === 'AlreadyExists' ? '' : `${made.error.reason} ${made.error.message}`
     })
@@ -86,7 +86,9 @@ export class Round {
   async verdict(): Promise<{ guarantee: string; excerpt: string }[]> {
     this.#usersStop = true
     const healedMs = performance.now()
-    const missing = await this.#until('as asked for', recoveryMs, () => this.#missing()).catch((error: Error) => error.message)
+    const missing = await this.#until('waiting for the desired state', recoveryMs, () => this.#missing()).catch(
+      (error: Error) => error.message
+    )
     this.recoveredMs = performance.now() - healedMs
     this.isQuiet = missing === undefined && (await this.#caughtUp())
     await this.#stop()
@@ -111,7 +113,7 @@ export class Round {
         if (deleted.ok && this.#options.isStopped() && (await this.#release())) return
       }
       throw new Error(
-        `the namespace ${namespace} is still there after ${removalMs / 1000} s: \`kubectl describe namespace ${namespace}\` says why`
+        `the namespace ${namespace} still exists after ${removalMs / 1000} s: \`kubectl describe namespace ${namespace}\` shows why`
       )
     } finally {
       this.#asking?.close()
@@ -243,7 +245,7 @@ export class Round {
       const last = await missing()
       if (last === '') return undefined
       if (this.#options.isStopped()) throw new Error(`${what}: stopped\n${last}`)
-      if (performance.now() > untilMs) throw new Error(`${what}: not so after ${withinMs / 1000} s\n${last}`)
+      if (performance.now() > untilMs) throw new Error(`${what}: timed out after ${withinMs / 1000} s\n${last}`)
       await sleep(pollMs)
     }
   }

@@ -1,5 +1,4 @@
-// LiveRun: breaks parts of a running cluster by chance, round after round, and may check meanwhile what its API promises,
-// and what becomes of the workloads of its user.
+// Injects random faults into a running cluster, round after round. It can also check the API's guarantees and the user's workloads.
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -35,7 +34,7 @@ const lookEveryMs = 500
 const answersBeforeMs = 5_000
 const answersAfterMs = 60_000
 
-const serving = 'a Service that answered before answers afterwards'
+const serving = 'a Service that responded before the faults responds after them'
 
 export class LiveRun {
   readonly violations: { readonly guarantee: string; readonly excerpt: string }[] = []
@@ -80,7 +79,7 @@ export class LiveRun {
     const { forMs, seed, signal } = this.#options
     const kinds = await this.#kinds()
     await Promise.all(this.probers.map(prober => prober.answers(answersBeforeMs, signal))).catch((error: Error) => {
-      throw new Error(`${error.message}. Nothing was broken: a probe has to be answered before the first fault`)
+      throw new Error(`${error.message}. No faults were injected: a probe must succeed before the first fault`)
     })
     if (this.isJudged) await this.workloads.remember()
     this.#beganMs = performance.now()
@@ -98,7 +97,7 @@ export class LiveRun {
     const { target, faults } = this.#options
     const targets = targetsOf(await statusOf(target))
     const unfit = faults?.find(name => !isDrawable(name, targets))
-    if (unfit !== undefined) throw new Error(`this cluster has no store member or no second node for ${unfit}: leave it out of --faults`)
+    if (unfit !== undefined) throw new Error(`this cluster has no store member or no second node for ${unfit}: remove it from --faults`)
     return faults ?? liveFaultKinds.filter(name => isDrawable(name, targets) && !isDestructive(name))
   }
 
@@ -122,7 +121,7 @@ export class LiveRun {
     try {
       await round.start()
       await this.#inject(plan, forMs, round)
-      onProgress('healed; it has to become what was asked for', round.recorder.operations.length)
+      onProgress('healed; waiting for the desired state', round.recorder.operations.length)
       const violations = await round.verdict()
       this.tally.add(round)
       // A run that was stopped did not wait for the cluster to converge.

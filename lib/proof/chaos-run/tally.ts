@@ -1,4 +1,4 @@
-// Tally: what a run of chaos exercised.
+// Counts what a chaos run exercised.
 
 import type { ClusterStatus } from '../../kubernetes/health/index.js'
 import { isInDoubt } from '../check/index.js'

@@ -1,4 +1,4 @@
-// Target: the running cluster that is to be broken, as its control socket answers.
+// The cluster that a chaos run targets, accessed through its control socket.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'

@@ -1,11 +1,11 @@
-// User workloads: the Deployments and StatefulSets that were whole before a run of chaos, and have to be whole after it.
+// Checks that the Deployments and StatefulSets that were healthy before a chaos run are healthy after it.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { itemsOf, type Problem, workloadProblem } from '../../kubernetes/health/index.js'
 import { ObjectReader } from './object-reader.js'
 import { statusOf, type Target } from './target.js'
 
-export const wholeness = 'Deployments and StatefulSets that were whole before are whole afterwards'
+export const wholeness = 'Deployments and StatefulSets that were healthy before the faults recover'
 
 const judged = new Set(['Deployment', 'StatefulSet'])
 const recoveryMs = 120_000
@@ -37,7 +37,7 @@ export class UserWorkloads {
         this.#whole = new Set([...found].flatMap(([uid, problem]) => (problem === undefined ? [uid] : [])))
         return
       }
-      if (performance.now() > untilMs) throw new Error(`the workloads cannot be read, and nothing was broken. ${found}`)
+      if (performance.now() > untilMs) throw new Error(`the workloads cannot be read, so no faults were injected. ${found}`)
     }
   }
 
@@ -52,7 +52,7 @@ export class UserWorkloads {
       if (lines.length === 0) continue
       illMs = performance.now()
       if (lines.some(line => line.includes('BackOff'))) withinMs = recoveryMs + backOffMs
-      if (illMs - beganMs > withinMs) return [`not so after ${withinMs / 1000} s`, ...lines]
+      if (illMs - beganMs > withinMs) return [`timed out after ${withinMs / 1000} s`, ...lines]
       onWait(lines[0] as string)
     }
     return []

@@ -1,8 +1,7 @@
-// Cluster: what must hold between members, whatever clients saw: one leader a term, equal states, and of their logs what Raft
-// promises (figure 3): log matching, leader completeness, state machine safety.
+// Checks the invariants between store members, regardless of what clients saw: one leader per term, equal states, and Raft's log matching,
+// leader completeness and state machine safety (figure 3 of the paper).
 //
-// A log is told in parts, as members were looked at: some entries, without a gap, and how far it was committed. More looks find
-// more; a log that nobody looked at proves nothing.
+// Logs are sampled: each sample is a run of consecutive entries and a commit index. Entries that were never sampled prove nothing.
 
 import { guarantees, type Violation, violation, violationsMax } from './guarantee.js'
 
@@ -12,7 +11,7 @@ export interface LeaderFact {
   readonly atUs: number
 }
 
-/** Of a member that has caught up. The hash is that of its state as it is serialised (mvcc's `hashOf`): every version of every key. */
+/** The state of a member that has caught up. The hash covers every version of every key, as serialised by mvcc's `hashOf`. */
 export interface MemberState {
   readonly member: string
   readonly hash: number
@@ -23,7 +22,7 @@ export interface MemberState {
 export interface LogEntryFact {
   readonly index: number
   readonly term: number
-  /** Of the entry's kind and bytes. */
+  /** Covers the entry's kind and bytes. */
   readonly hash: number
 }
 
@@ -31,7 +30,7 @@ export interface LogEntryFact {
 export interface LogFact {
   readonly member: string
   readonly atUs: number
-  /** Of the member then. */
+  /** The member's term at that time. */
   readonly term: number
   readonly isLeader: boolean
   readonly commit: number

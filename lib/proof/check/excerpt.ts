@@ -1,4 +1,4 @@
-// Excerpt: operations and events as short lines of text, for a reader of a violation.
+// Formats store operations and events as short lines for violation reports.
 
 import type { Outcome } from '../../runtime/actor/index.js'
 import type { StoreEvent, StoreKeyValue, StoreOp, StoreTxn } from '../../store/storage/index.js'
@@ -13,8 +13,8 @@ export const timeOf = (us: number): string => (us === Number.POSITIVE_INFINITY ?
 
 /** How it came out; `told`: what an answer says. */
 export function cameOf<V>(outcome: Outcome<V> | undefined, told: (value: V) => string = value => JSON.stringify(value)): string {
-  if (outcome === undefined) return 'no answer'
-  return outcome.ok ? told(outcome.value) : `${outcome.error.definite ? 'refused' : 'in doubt'}: ${outcome.error.code}`
+  if (outcome === undefined) return 'no response'
+  return outcome.ok ? told(outcome.value) : `${outcome.error.definite ? 'rejected' : 'in doubt'}: ${outcome.error.code}`
 }
 
 export function describeOperation(operation: Operation): string {

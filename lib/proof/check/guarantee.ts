@@ -1,5 +1,5 @@
-// Guarantee: what the store promises, each as one value whose text is the promise. A violation names one and shows
-// the smallest part of the history that contradicts it.
+// The store's guarantees, each identified by the sentence that states it. A violation names one, and shows the smallest part of the history
+// that contradicts it.
 
 import { authGuarantees } from './auth/guarantee.js'
 import { leaseGuarantees } from './lease/guarantee.js'
@@ -8,39 +8,38 @@ export const guarantees = {
   ...leaseGuarantees,
   ...authGuarantees,
   linearizable: 'every operation takes effect at one instant between its invocation and its return',
-  realTime: 'an answer is at least as new as every answer given before it was asked',
-  uniqueRevision: 'every write has a revision of its own',
-  values: 'an answer is what the writes up to its revision, in their order, give',
+  realTime: 'a response is at least as new as every response returned before its request was sent',
+  uniqueRevision: 'every write has a unique revision',
+  values: 'a response matches the result of applying all writes up to its revision in order',
   atMostOnce: 'a write takes effect at most once',
-  refusedIsNothing: 'what is refused definitely takes no effect, ever',
-  noInvention: 'whatever is seen was written by somebody',
+  refusedIsNothing: 'a request that is definitely rejected never takes effect',
+  noInvention: 'every value that is read was written by a client',
   noLostWrite: 'an acknowledged write is never lost or changed',
-  compactedOnlyIfAsked: 'only revisions below a compaction that was asked for are refused as compacted',
-  future: 'a revision that was acknowledged is never refused as being in the future',
-  serializableForward: 'serializable reads of one client at one member never go back',
-  watchOrdered: 'ordered: a watch sees revisions in their order',
-  watchUnique: 'unique: a watch sees an event once',
-  watchAtomic: 'atomic: a watch sees all events of a revision together',
-  watchReliable: 'reliable: a watch that sees an event has seen every event of its range between it and the one before',
-  watchResumable: 'resumable: a watch from a revision on sees every event of its range from there on, and nothing before it',
-  watchBookmarkable: 'bookmarkable: once a watch tells a revision, everything up to it has been sent',
-  watchFiltered: 'filtered: a watch sees nothing outside its range',
-  watchTrue: 'true: a watch sees only what happened, as it happened',
-  watchPrev: 'prevKV: a watch that asks for it sees what was there before, unless it was compacted',
-  watchCreated:
-    'created or modified: createRevision and version of a watched event tell whether it created its key, and which write of it it is',
-  watchCaughtUp: 'a watch that is open while nothing fails catches up',
-  agreement: 'members tell the same history',
-  equalStates: 'members that caught up hold equal states',
-  logMatching: 'log matching: entries of one index and term are the same in every log, and so is all before them',
-  leaderCompleteness: 'leader completeness: what was committed in a term is in the log of every later leader',
-  committedSame: 'state machine safety: what is committed at an index is the same at every member',
+  compactedOnlyIfAsked: 'only revisions below a requested compaction are rejected as compacted',
+  future: 'an acknowledged revision is never rejected as a future revision',
+  serializableForward: 'a client’s serializable reads from one member never go back in time',
+  watchOrdered: 'ordered: a watch delivers events in revision order',
+  watchUnique: 'unique: a watch delivers each event only once',
+  watchAtomic: 'atomic: a watch delivers all events of a revision together',
+  watchReliable: 'reliable: a watch skips no event in its range between two events that it delivers',
+  watchResumable: 'resumable: a watch delivers every event in its range from its start revision, and none before it',
+  watchBookmarkable: 'bookmarkable: a watch reports a revision only after it has sent all events up to it',
+  watchFiltered: 'filtered: a watch delivers nothing outside its range',
+  watchTrue: 'accurate: a watch delivers only events that happened, unchanged',
+  watchPrev: 'prevKV: on request, a watch delivers the previous value unless it was compacted',
+  watchCreated: 'created or modified: an event’s createRevision and version match the history of its key',
+  watchCaughtUp: 'an open watch catches up when there are no faults',
+  agreement: 'all members report the same history',
+  equalStates: 'members that have caught up have identical state',
+  logMatching: 'log matching: logs that share an entry’s index and term are identical up to that entry',
+  leaderCompleteness: 'leader completeness: a committed entry is in the log of every later leader',
+  committedSame: 'state machine safety: all members commit the same entry at a given index',
   oneLeader: 'a term has at most one leader',
-  removedStops: 'a member that was removed hears of it, stops, and leads no more',
-  noDamage: 'a log is found damaged only where its disk decayed',
-  noFailure: 'no member fails by a fault of its own',
-  majority: 'once a majority has healed, its members take writes again within the bound, whatever the others do',
-  recovery: 'once all faults have ended, every member takes writes again within the bound'
+  removedStops: 'a removed member learns of its removal, stops, and never leads again',
+  noDamage: 'a log is reported as damaged only if its disk was corrupted',
+  noFailure: 'no member fails with an internal error',
+  majority: 'once a majority has healed, its members accept writes within the time limit, even without the others',
+  recovery: 'after all faults end, every member accepts writes within the time limit'
 } as const
 
 export type Guarantee = (typeof guarantees)[keyof typeof guarantees]
@@ -52,5 +51,5 @@ export interface Violation {
 
 export const violation = (guarantee: Guarantee, excerpt: string): Violation => ({ guarantee, excerpt })
 
-/** Of one guarantee the first few say it all. */
+/** The first few violations are enough. */
 export const violationsMax = 20

@@ -1,4 +1,4 @@
-// check: whether what clients and members saw is what the store promises. Pure: histories in, violations out.
+// Checks histories against the guarantees of the store and the API. These are pure functions from histories to violations.
 
 export { checkApi } from './api/api.js'
 export { type ApiGuarantee, type ApiViolation, apiGuarantees } from './api/guarantee.js'

@@ -1,8 +1,7 @@
-// Shrink: the smallest part of a history that still breaks the same promise, as far as it can be found within a bound.
+// Shrinks a history, within a budget, to a small part that still violates the same guarantee.
 //
-// Mostly two or three answers contradict each other, whatever else happened (store/facts.ts): the rest is left out. Otherwise only what
-// cannot explain anything is. What follows an instant: an order that explains a history explains its beginning. Reads and
-// watches: they ask for explanations and give none. A write stays, since without it what it explained would look invented.
+// Usually two or three responses contradict each other directly (store/facts.ts), and the rest is dropped. Otherwise only what explains
+// nothing is dropped: everything after some instant, and reads and watches. Writes stay, because their values would look invented.
 
 import { addTo } from '../../runtime/std/index.js'
 import { describeOperation, describeWatch } from './excerpt.js'
@@ -156,7 +155,7 @@ export function smallest<V>(all: readonly V[], holds: (some: readonly V[]) => bo
   return kept
 }
 
-/** Of leases: the one that is broken, without what only asked for an explanation. What may have ended or renewed it stays. */
+/** Keeps only the violating lease, and drops reads that are not needed. Operations that may have ended or renewed it stay. */
 export function shrinkLeases(history: LeaseHistory, { guarantee, excerpt }: Broken): LeaseHistory {
   const budget = new Budget()
   const named = history.operations.find(operation => excerpt.includes(describeLeaseOperation(operation)))
@@ -171,7 +170,7 @@ export function shrinkLeases(history: LeaseHistory, { guarantee, excerpt }: Brok
   return { ...history, operations: own.filter(one => !canGo(one) || kept.includes(one)) }
 }
 
-/** Of registers: the one key that is broken, then whatever can go. */
+/** Keeps only the violating key, then drops as many of its operations as possible. */
 export function shrinkRegisters(history: RegisterHistory): RegisterHistory {
   const budget = new Budget()
   const breaks = (operations: readonly RegisterOperation[]): boolean =>

@@ -1,4 +1,4 @@
-// Verdict: what a recorded history comes to, of whichever kind it is, with nothing known but what its lines and its header say.
+// Computes the verdict on a recorded history of any kind, using only its lines and its header.
 
 import { checkApi } from './api/api.js'
 import type { ApiViolation } from './api/guarantee.js'

@@ -1,6 +1,5 @@
-// Condition: something that is so of a cluster or not. It selects objects or parts, tests each, and counts those that pass.
-//
-// Without bounds it holds if there is one and all pass, as for `kubectl wait`.
+// A condition selects objects or components, tests each one, and counts those that pass. Without bounds, it holds if at least one is
+// selected and all pass, like `kubectl wait`.
 
 import { healthOf } from '../../kubernetes/health/index.js'
 import { type Fields, isMap, type JsonPath, parseJsonPath, parseLabelSelector } from '../../kubernetes/object/index.js'
@@ -53,7 +52,7 @@ export function readCondition(fields: Fields): Condition {
   const of = parts === '' ? readSelection(fields) : { path: fields.at('parts'), parts }
   const tests = [...(parts === '' ? objectTests(fields) : []), ...pathTests(fields, 'where', true), ...pathTests(fields, 'unless', false)]
   const [exactly, bounds] = [countOf(fields, 'count'), boundsOf(fields, countOf)]
-  if (exactly !== undefined && isBounded(bounds)) fields.fault('count', 'cannot stand beside atLeast or atMost')
+  if (exactly !== undefined && isBounded(bounds)) fields.fault('count', 'cannot be combined with atLeast or atMost')
   const count = exactly === undefined ? bounds : { atLeast: exactly, atMost: exactly }
   const subject = 'parts' in of ? parts : formatName(of)
   const said = tests.map(({ text }) => text).join(', ')
@@ -86,7 +85,8 @@ function objectTests(fields: Fields): Test[] {
   if (condition !== '') {
     const [, type, status = 'True'] = /^([\w./-]+)(?:=(True|False|Unknown))?$/.exec(condition) ?? []
     const path = parseJsonPath(`.status.conditions[?(@.type=="${type}")].status`)
-    if (type === undefined || path === undefined) fields.fault('condition', 'must be a type, as Ready, or have a status, as Ready=False')
+    if (type === undefined || path === undefined)
+      fields.fault('condition', 'must be a condition type with an optional status, such as Ready or Ready=False')
     else tests.push({ ...valueTest(type, path, status, true), text: condition })
   }
   if (fields.raw('healthy') !== undefined) {
@@ -109,7 +109,8 @@ function pathTests(fields: Fields, key: string, isWanted: boolean): Test[] {
   }
   return Object.entries(values).flatMap(([name, value]) => {
     const path = parseJsonPath(name.replace(/^\.?/, '.'))
-    if (path === undefined || /^[{$]/.test(name)) fields.fault(`${key}.${name}`, 'is no path such as status.phase or spec.taints[*].key')
+    if (path === undefined || /^[{$]/.test(name))
+      fields.fault(`${key}.${name}`, 'must be a path such as status.phase or spec.taints[*].key')
     else if (typeof value === 'object' && value !== null) fields.fault(`${key}.${name}`, 'must be text, a number, true, false or null')
     else return [valueTest(name, path, value, isWanted)]
     return []
@@ -134,7 +135,7 @@ export function judge({ tests, count }: Condition, items: readonly Item[]): Judg
   const passing = judged.filter(({ why }) => why === undefined).map(({ name }) => name)
   const failing = judged.flatMap(({ name, why }) => (why === undefined ? [] : [`${name}: ${why}`]))
   const holds = isBounded(count) ? isWithin(passing.length, count) : passing.length > 0 && failing.length === 0
-  if (items.length === 0) return { holds, text: 'there is none' }
+  if (items.length === 0) return { holds, text: 'none found' }
   const share = `${passing.length} of ${items.length}`
   if (holds) return { holds, text: items.length === 1 ? '' : share }
   const shown = passing.length > (count.atMost ?? passing.length) ? passing : failing

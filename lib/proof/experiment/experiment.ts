@@ -1,4 +1,4 @@
-// Experiment: a cluster, what is done to it, and what has to hold, as plain data that was checked. docs/reference/experiments.md has the format.
+// An experiment as validated plain data: a cluster, the steps to run, and what must hold (docs/reference/experiments.md).
 
 import type { Fault } from '../../faults/index.js'
 import type { KubernetesVersion } from '../../kubernetes/gates/index.js'
@@ -11,16 +11,16 @@ export interface Experiment {
   readonly question: string
   readonly answer: string
   readonly seed: number | undefined
-  /** Undefined: any cluster will do, also one that runs. */
+  /** If undefined, the experiment can run in any cluster, including a running one. */
   readonly cluster: Shape | undefined
-  /** Present if it runs in another cluster all the same (guest.ts). The report says this. */
+  /** A note for the report, present if the experiment runs in an existing cluster despite `cluster` (guest.ts). */
   readonly guestNote?: string
   readonly manifests: readonly Manifest[]
   readonly probes: readonly BoundProbe[]
   readonly always: readonly Claim[]
   readonly steps: readonly Step[]
   readonly eventually: readonly (Claim & { readonly withinMs: number })[]
-  /** The line of the field at that path, or of the nearest around it. */
+  /** The line of the field at that path, or of the nearest enclosing field. */
   lineOf(path: string): number
 }
 
@@ -35,7 +35,7 @@ export interface Shape {
   readonly nodeGraceMs?: number
 }
 
-/** A piece of the file: where it stands, as `steps[2].together[0]`, and what the report calls it. */
+/** An element of the file: its path, such as `steps[2].together[0]`, and its name in the report. */
 export interface Written {
   readonly path: string
   readonly name: string

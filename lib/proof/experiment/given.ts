@@ -1,6 +1,6 @@
-// Given: an experiment that comes from the page as text, and how far its run is.
+// Reads an experiment that the dashboard sends as text, and describes its progress.
 //
-// Guarantee: it can name no file but those that came with it, and it runs no command.
+// Guarantee: such an experiment can only name the files that were sent with it, and cannot run commands.
 
 import { isMap } from '../../kubernetes/object/index.js'
 import { getOwn } from '../../runtime/std/index.js'
@@ -33,12 +33,12 @@ const fileLengthMax = 256
 export function readGiven(given: unknown): Experiment {
   const { file = 'experiment.yaml', text, files = {} } = isMap(given) ? given : { text: undefined }
   if (typeof file !== 'string' || file.length > fileLengthMax || typeof text !== 'string' || !isMap(files))
-    throw new ExperimentError('an experiment comes as `text`, perhaps with the name of its `file` and the texts of its `files`')
+    throw new ExperimentError('an experiment needs `text`, and may have a `file` name and the contents of its `files`')
   const experiment = readExperiment(file, text, name => {
     const found = getOwn(files, name)
     if (typeof found === 'string') return found
-    throw new Error(`the page reads no files: write the objects of ${name} in place, or use \`kabuki chaos run\``)
+    throw new Error(`the dashboard cannot read files: write the objects of ${name} inline, or use \`kabuki chaos run\``)
   })
-  refuseCommands(experiment, 'the page runs no programs: use the steps apply, patch, delete and drain, or `kabuki chaos run`')
+  refuseCommands(experiment, 'the dashboard cannot run programs: use the steps apply, patch, delete and drain, or `kabuki chaos run`')
   return experiment
 }

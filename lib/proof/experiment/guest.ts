@@ -1,6 +1,6 @@
-// Guest: an experiment that asks for a cluster of its own, in the cluster that the page shows.
+// Runs an experiment that asks for its own cluster in the cluster that the dashboard shows instead.
 //
-// Guarantee: it replaces no object that is there, and the objects that it applied are deleted at its end. A clock that it moved stays moved.
+// Guarantee: it replaces no existing object, and deletes the objects that it applied. It does not undo clock changes.
 
 import type { Judgement, ObjectName } from './condition.js'
 import { type Experiment, ExperimentError, type Manifest, problemAt, type Shape, singlesOf } from './experiment.js'
@@ -47,7 +47,7 @@ export function* claimObjects({ manifests, steps }: Experiment, objects: Objects
     const list = yield* objects.list(name)
     if (!list.ok) throw new Obstacle(whyOf(list.error), manifest.path)
     if (list.value.items.length === 0) continue
-    const why = `${manifest.object.kind} ${name.name} is there already, and the experiment would replace it`
+    const why = `${manifest.object.kind} ${name.name} already exists, and the experiment would replace it`
     throw new Obstacle(`${why}: delete it, or run the experiment in the simulator`, manifest.path)
   }
   return all

@@ -1,6 +1,5 @@
-// Host: all that an experiment needs of a cluster. It has two forms: threads (lib/proof/chaos-run) and the simulator (lib/simulation/node).
-//
-// The runner is a generator that the host resumes at every tick. So it needs no promise and no clock, and under virtual time one seed gives one run.
+// The interface that an experiment needs from a cluster, on threads (lib/proof/chaos-run) or in the simulator (lib/simulation/node). The
+// runner is a generator that the host resumes on every tick, so it needs no promises or clock, and is deterministic in virtual time.
 
 import type { Fault, FaultList, Injected, Topology, Wanted } from '../../faults/index.js'
 import type { Result, WatchEvent } from '../../kubernetes/client/index.js'

@@ -1,4 +1,4 @@
-// experiment: chaos that is written down in a file: its reader, its runner for both hosts, and its report. Pure.
+// Chaos experiments that are written in a file: the parser, the runner for both hosts, and the report. This folder does no I/O.
 
 export { type Experiment, ExperimentError, fileBytesMax } from './experiment.js'
 export { type GivenExperiment, type Progress, readGiven, seedDefault } from './given.js'

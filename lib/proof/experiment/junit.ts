@@ -1,4 +1,4 @@
-// JUnit: a report as the XML that CI systems show, with a test case for each check.
+// Formats an experiment's report as JUnit XML, with one test case per check.
 
 import { junitXml, type TestCase } from '../junit/index.js'
 import type { Check, Report } from './report.js'

@@ -1,4 +1,4 @@
-// Objects: the API as an experiment uses it, with resources called as kubectl calls them.
+// The API client of an experiment. It accepts the same resource names as kubectl.
 
 import { type ApiError, queryText, type Resource, type Result, resourcePath } from '../../kubernetes/client/index.js'
 import { type ApiObject, controllerOf, isBeingDeleted } from '../../kubernetes/object/index.js'
@@ -36,7 +36,7 @@ const fieldManager = 'kabuki-experiment'
 
 export const everywhere = (resource: string): ObjectName => ({ path: '', resource, name: undefined, namespace: '', selector: '' })
 
-export const whyOf = ({ code, message }: ApiError): string => (code === 0 ? `the API does not answer (${message})` : message)
+export const whyOf = ({ code, message }: ApiError): string => (code === 0 ? `the API does not respond (${message})` : message)
 
 export class Objects {
   readonly #host: ExperimentHost
@@ -116,7 +116,7 @@ export class Objects {
     const list = yield* this.#read<{ items: readonly ApiObject[] }>(`/api/v1/pods${queryText({ fieldSelector: `spec.nodeName=${node}` })}`)
     if (!list.ok) return whyOf(list.error)
     const pods = list.value.items.filter(pod => !['DaemonSet', 'Node'].includes(controllerOf(pod)?.kind ?? ''))
-    let why = pods[0] && `${pods[0].metadata.name} is still ending`
+    let why = pods[0] && `${pods[0].metadata.name} is still terminating`
     for (const { metadata } of pods.filter(pod => !isBeingDeleted(pod))) {
       const { namespace, name } = metadata
       const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } }

@@ -1,7 +1,7 @@
-// Observer: finds out whether conditions hold: now, by some time, for some time, or always.
+// Checks whether conditions hold now, by a deadline, for a period, or always. A condition that cannot be read does not hold.
 //
-// Guarantee: `always` judges every change of the objects that it selects, also those made while the API was out of reach. Parts, and all other
-// conditions, are looked at every `lookEveryMs`, so what is shorter can pass unseen. What cannot be read does not hold.
+// Guarantee: `always` checks every change to the selected objects, including changes made while the API was unreachable. Components and all
+// other conditions are polled every `lookEveryMs`, so shorter states can be missed.
 
 import { isExpired, type Result } from '../../kubernetes/client/index.js'
 import { objectKey } from '../../kubernetes/object/index.js'
@@ -96,6 +96,6 @@ export class Observer {
     const found = parts.filter(({ role, address }) => role === name || address === name)
     if (found.length > 0) return found
     const roles = new Set(parts.map(({ role }) => role).filter(role => !role.endsWith('-controller')))
-    throw new Obstacle(`there is no part ${name}: name an address, a controller, or one of ${[...roles].join(', ')}`, path)
+    throw new Obstacle(`there is no component ${name}: name an address, a controller, or one of ${[...roles].join(', ')}`, path)
   }
 }

@@ -1,4 +1,4 @@
-// Performer: does single steps, and remembers what has to be undone.
+// Performs the single steps of an experiment, and remembers what must be undone.
 
 import type { FaultRecord, Injected } from '../../faults/index.js'
 import type { Result } from '../../kubernetes/client/index.js'
@@ -108,7 +108,7 @@ export class Performer {
     try {
       for (const untilMs = this.#host.nowMs() + withinMs; !command.exitCode.done; yield)
         if (this.#host.nowMs() >= untilMs)
-          return { holds: false, text: `it did not end within ${formatDuration(withinMs)}\n${command.output()}`.trimEnd() }
+          return { holds: false, text: `it did not exit within ${formatDuration(withinMs)}\n${command.output()}`.trimEnd() }
       const code = yield* answerOf(command.exitCode, path)
       return { holds: code === exitCode, text: `${code === exitCode ? '' : `it exited with ${code}\n`}${command.output()}`.trimEnd() }
     } finally {

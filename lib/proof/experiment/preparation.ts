@@ -1,4 +1,4 @@
-// Preparation: all that comes before the first step. It breaks nothing, and throws an Obstacle where the experiment does not fit the cluster.
+// Prepares an experiment before its first step. It injects no faults, and throws an Obstacle if the experiment does not fit the cluster.
 
 import { aim, type Fault, FaultError, kindOf, type Topology, wantedFor } from '../../faults/index.js'
 import { healthOf } from '../../kubernetes/health/index.js'
@@ -44,7 +44,7 @@ export function* prepare(experiment: Experiment, crew: Crew): Task<void> {
   yield* checkTargets(crew.host, early, true)
   for (const prober of probers) {
     const { holds, text } = yield* observer.until(() => answers(prober), true, probeReadyMs)
-    if (!holds) throw new Obstacle(`it does not answer before anything is broken: ${text}`, `${prober.probe.path}.call`)
+    if (!holds) throw new Obstacle(`the probe fails before any fault is injected: ${text}`, `${prober.probe.path}.call`)
   }
 }
 

@@ -1,4 +1,4 @@
-// Prober: calls a Service or the API at an even pace, whether or not the last call was answered, and counts the answers.
+// Calls a Service or the API at a steady rate, without waiting for earlier calls, and counts the responses.
 
 import { kindOf } from '../../faults/index.js'
 import { type ProbeAnswer, ProbeTally, probeEveryMs, probeTimeoutMs } from '../probe/index.js'

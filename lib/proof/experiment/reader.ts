@@ -1,6 +1,6 @@
-// Reader: an experiment from the text of its file.
+// Parses an experiment file.
 //
-// Guarantee: nothing is accepted and ignored. All that can be judged without a cluster is judged here, and each problem has its line and path.
+// Guarantee: no field is silently ignored. Everything that needs no cluster is validated here, and each error has a line and a path.
 
 import { parseVersion } from '../../kubernetes/gates/index.js'
 import { Fields, isMap } from '../../kubernetes/object/index.js'
@@ -33,9 +33,9 @@ const counts = {
 
 /** YAML's own words for these name nothing that one can see in the line. */
 const usualCauses = [
-  [/^ *\t/, 'this line is indented with a tab: YAML takes only spaces'],
-  [/^```/, 'this line is a fence of Markdown: remove it'],
-  [/\u00a0/, 'this line has a no-break space, as text from a web page does: type a plain one']
+  [/^ *\t/, 'this line is indented with a tab: YAML allows only spaces'],
+  [/^```/, 'this line is a Markdown code fence: remove it'],
+  [/\u00a0/, 'this line has a no-break space, perhaps copied from a web page: use a normal space']
 ] as const
 
 /** Throws an ExperimentError. */
@@ -79,7 +79,7 @@ function documentOf(file: string, text: string): object {
     const [, cause] = usualCauses.find(([pattern]) => pattern.test(written)) ?? []
     throw new ExperimentError(`${file}${line === undefined ? '' : `:${line}`}: ${cause ?? why}`)
   }
-  if (!isMap(document)) throw new ExperimentError(`${file}:1: an experiment is a map that has at least \`steps\``)
+  if (!isMap(document)) throw new ExperimentError(`${file}:1: an experiment must be a map with at least \`steps\``)
   if (document.kind === undefined) return document
   throw new ExperimentError(`${file}:1: this is a Kubernetes object: name it under \`manifests\` in an experiment`)
 }

@@ -1,4 +1,4 @@
-// Report: what came of an experiment, as `-o json` prints it, and as lines for people.
+// The result of an experiment, as `-o json` prints it and as text.
 
 import { folded, formatDuration } from '../../runtime/std/index.js'
 import { type ProbeReport, probeLines } from '../probe/index.js'
@@ -6,7 +6,7 @@ import type { BoundProbe } from './experiment.js'
 import { formatBounds, isBounded, isWithin } from './values.js'
 
 export interface Report {
-  /** `error`: there is no verdict, and `errors` says why. */
+  /** `error` means that there is no verdict; `errors` says why. */
   readonly result: 'passed' | 'failed' | 'error'
   readonly file: string
   readonly question: string
@@ -19,7 +19,7 @@ export interface Report {
   readonly probes: readonly (ProbeReport & { readonly name: string })[]
   readonly notes: readonly string[]
   readonly errors: readonly string[]
-  /** Equal runs of the simulator have equal ones. */
+  /** The trace hash, which is the same for identical simulator runs. */
   readonly hash?: string
 }
 

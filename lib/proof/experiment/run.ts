@@ -1,7 +1,7 @@
-// Run: one experiment against one cluster, from its manifests to its report.
+// Runs one experiment against one cluster, from applying its manifests to the report. A failed step skips the remaining steps, but a failed
+// `always` condition does not.
 //
-// Guarantee: however it ends, it first ends the faults and commands that it began. A step that fails ends the steps. A condition under `always` that
-// fails does not.
+// Guarantee: however the run ends, it first ends the faults and commands that it started.
 
 import type { FaultRecord } from '../../faults/index.js'
 import { healthOf } from '../../kubernetes/health/index.js'
@@ -33,7 +33,7 @@ export const tickMs = 10
 const catchUpMs = 30_000
 const recovery: Written = { path: '', name: 'the workloads that were healthy are healthy again' }
 
-const outOfReach = 'no outside program can reach the simulator: leave out --sim, or use the steps apply, patch, delete and drain'
+const outOfReach = 'no outside program can reach the simulator: remove --sim, or use the steps apply, patch, delete and drain'
 
 /** Throws an ExperimentError if the experiment has a command. */
 export function refuseCommands(experiment: Experiment, why = outOfReach): void {
@@ -140,7 +140,7 @@ export class ExperimentRun {
     const isComplete = yield* this.#inTurn(this.#experiment.steps)
     this.doing = 'healing'
     this.#faults = yield* performer.heal()
-    this.doing = 'healed; waiting for what must hold in the end'
+    this.doing = 'healed; waiting for the final conditions'
     const claims = this.#experiment.eventually.map(claim =>
       this.#note(
         claim,
@@ -182,7 +182,7 @@ export class ExperimentRun {
       const next = task.next()
       if (next.done === true) return next.value
       if (this.#isOver && late.next().done === true)
-        return { holds: false, text: `the API did not tell of the last changes within ${formatDuration(catchUpMs)}` }
+        return { holds: false, text: `the API did not deliver the last changes within ${formatDuration(catchUpMs)}` }
     }
   }
 

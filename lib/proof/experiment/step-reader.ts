@@ -1,4 +1,4 @@
-// Step reader: the steps of an experiment and its manifests, from what the file says.
+// Parses the steps and manifests of an experiment.
 
 import { FaultError, formatFault, readFault } from '../../faults/index.js'
 import { type ApiObject, type Fields, isMap } from '../../kubernetes/object/index.js'
@@ -27,17 +27,17 @@ export class StepReader {
     const faults = fields.faults.length
     const list = listOf(fields, key, stepsMax)
     if (list.length === 0 && fields.faults.length === faults) fields.fault(key, 'needs at least one step')
-    if (depth > depthMax) fields.fault(key, `steps are nested up to ${depthMax} deep`)
+    if (depth > depthMax) fields.fault(key, `steps can be nested at most ${depthMax} deep`)
     return depth > depthMax ? [] : list.flatMap(step => this.#step(step, depth) ?? [])
   }
 
   #step(fields: Fields, depth: number): Step | undefined {
-    if (++this.#steps === stepsMax + 1) fields.fault('', `an experiment has up to ${stepsMax} steps`)
+    if (++this.#steps === stepsMax + 1) fields.fault('', `an experiment can have at most ${stepsMax} steps`)
     if (this.#steps > stepsMax) return undefined
     const [verb, other] = verbs.filter(name => fields.names.includes(name) && fields.has(name))
     if (verb === undefined || other !== undefined) {
       const found = fields.names.length === 0 ? 'is empty' : `has ${fields.names.join(', ')}`
-      fields.fault('', `${found}; a step has one of ${verbs.join(', ')}`)
+      fields.fault('', `${found}; a step needs exactly one of ${verbs.join(', ')}`)
       return undefined
     }
     const written = { path: fields.path, name: fields.text('name') }
@@ -83,7 +83,7 @@ export class StepReader {
       try {
         const objects = typeof entry === 'string' ? this.#objectsIn(entry) : checked([entry])
         this.#objects += objects.length
-        if (this.#objects > objectsMax) throw new Error(`an experiment applies up to ${objectsMax} objects`)
+        if (this.#objects > objectsMax) throw new Error(`an experiment can apply at most ${objectsMax} objects`)
         return objects.map(object => ({ path: fields.at(name), object }))
       } catch (error) {
         fields.fault(name, (error as Error).message)
@@ -106,7 +106,7 @@ function checked(documents: readonly unknown[]): ApiObject[] {
   const objects = objectsIn(documents)
   const at = objects.findIndex(object => !isManifest(object))
   if (at >= 0) throw new Error(`${objects.length > 1 ? `object ${at + 1}` : 'an object'} needs apiVersion, kind and metadata.name`)
-  if (objects.length === 0) throw new Error('it holds no object')
+  if (objects.length === 0) throw new Error('it contains no objects')
   return objects as ApiObject[]
 }
 

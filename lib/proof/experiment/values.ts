@@ -1,4 +1,4 @@
-// Values: durations, shares and bounds as an experiment writes them. What is wrong is noted on the fields, and reading goes on.
+// Parses the durations, percentages and bounds of an experiment. Errors are recorded on the fields, and parsing continues.
 
 import type { Fields } from '../../kubernetes/object/index.js'
 import { formatDuration, parseDuration } from '../../runtime/std/index.js'
@@ -27,7 +27,7 @@ export const shareOf: ValueReader = (fields, name) => {
   if (value === undefined) return undefined
   // Not by a division: 99.9 / 100 is more than 999 / 1000.
   const share = Number(`${/^(\d+(?:\.\d+)?) ?%$/.exec(String(value))?.[1]}e-2`)
-  if (!(share <= 1)) fields.fault(name, 'must be a share from 0% to 100%, such as 99.5%')
+  if (!(share <= 1)) fields.fault(name, 'must be a percentage from 0% to 100%, such as 99.5%')
   return share
 }
 

@@ -1,3 +1,3 @@
-// junit: verdicts as the XML that CI systems show. Pure.
+// Formats results as JUnit XML for CI systems. This folder does no I/O.
 
 export { junitXml, type TestCase } from './junit.js'

@@ -1,4 +1,4 @@
-// JUnit: one suite of test cases as XML. Whatever their texts hold stays text.
+// Formats one suite of test cases as JUnit XML. All text is escaped.
 
 import { printable } from '../../runtime/std/index.js'
 

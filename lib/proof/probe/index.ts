@@ -1,4 +1,4 @@
-// probe: a Service that is called all the time while things break, and what its callers saw. Pure.
+// Probes call a Service continuously during faults, and report what its callers saw. This folder does no I/O.
 
 export { callersOf, type Probe, type ProbeAnswer, probeEveryMs, probeTimeoutMs, readProbe } from './probe.js'
 export { probeLines } from './report.js'

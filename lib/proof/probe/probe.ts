@@ -1,4 +1,4 @@
-// Probe: which Service is called, and from where.
+// Defines a probe: which Service is called, and from which node.
 
 export interface Probe {
   /** As it was written. */

@@ -1,4 +1,4 @@
-// Probe report: what the callers of a Service saw, in sentences.
+// Formats what the callers of a Service saw as text.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Outage, ProbeReport } from './tally.js'
@@ -19,6 +19,6 @@ export function probeLines(name: string, { calls, answered, share, longestOutage
 }
 
 const outageLines = ({ atMs, lastedMs, why, isOver, fault }: Outage): string[] => [
-  `  at ${formatDuration(atMs)}, for ${formatDuration(lastedMs)}${isOver ? '' : ' and to the end'}: ${why}`,
+  `  at ${formatDuration(atMs)}, for ${formatDuration(lastedMs)}${isOver ? '' : ' until the end'}: ${why}`,
   `    ${fault === null ? 'before any fault' : `after ${fault}`}`
 ]

@@ -1,7 +1,6 @@
-// Simulated answer: whether a call of a Service would be answered in a simulated cluster, whose containers serve nothing.
-//
-// It is answered if an endpoint that a kube-proxy would choose has containers that run, on a node that runs and that the caller reaches.
-// As the default proxy mode, the caller goes on to the next endpoint if one is dead. Nothing is sent, so a probe does not change a run.
+// Decides whether a call to a Service would succeed in a simulated cluster, whose containers serve nothing. It succeeds if an endpoint that
+// kube-proxy would choose has running containers on a running node that the caller can reach. As in the default proxy mode, dead endpoints
+// are skipped. Nothing is sent, so a probe does not change the run.
 
 import type { EndpointSlice, Pod, Service } from '../../kubernetes/kinds/index.js'
 import { probedRule, rulesOf, serviceNameLabel, withoutRules } from '../../kubernetes/proxy/index.js'
@@ -22,7 +21,7 @@ const unanswered = (why: string): ProbeAnswer => ({ isAnswered: false, why })
 export function simulatedAnswer({ namespace, name, port }: Probe, sight: SimulatedSight): ProbeAnswer {
   const { objects, nodes, runs, cuts } = sight
   const [caller] = callersOf(nodes.filter(runs), cuts)
-  if (caller === undefined) return unanswered('no node runs that could call it')
+  if (caller === undefined) return unanswered('no running node can call it')
   const service = (objects(`services/specs/${namespace}/`) as readonly Service[]).find(({ metadata }) => metadata.name === name)
   const slices = (objects(`endpointslices/${namespace}/`) as readonly EndpointSlice[]).filter(
     ({ metadata }) => metadata.labels?.[serviceNameLabel] === name
@@ -37,8 +36,8 @@ export function simulatedAnswer({ namespace, name, port }: Probe, sight: Simulat
       runs(spec.nodeName ?? '') &&
       status?.containerStatuses?.every(({ state }) => state?.running !== undefined) === true
   )
-  if (serving.length === 0) return unanswered('none of its endpoints runs')
+  if (serving.length === 0) return unanswered('none of its endpoints is running')
   const isReached = ({ spec: { nodeName } }: Pod): boolean =>
     !cuts.includes(`${caller}>${nodeName}`) && !cuts.includes(`${nodeName}>${caller}`)
-  return serving.some(isReached) ? { isAnswered: true, why: '' } : unanswered(`${caller} reaches none of its endpoints`)
+  return serving.some(isReached) ? { isAnswered: true, why: '' } : unanswered(`${caller} cannot reach any of its endpoints`)
 }

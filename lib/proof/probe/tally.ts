@@ -1,8 +1,7 @@
-// Probe tally: the calls of a probe as outages, each with the fault behind it. All times are milliseconds since the run began.
+// Groups a probe's failed calls into outages, and attributes each to a fault. Times are milliseconds since the start of the run.
 //
-// An outage lasts from the first call that failed to the next that was answered. Its fault is found by time alone: it is the one that
-// began last of those in force, or else the one that ended last. A fault of nodes or pods goes before one of the control plane, since
-// pods serve without a control plane.
+// An outage lasts from the first failed call to the next successful one. Attribution uses only time: the active fault that began last, or
+// else the fault that ended last. Node and pod faults take precedence, because pods keep serving without a control plane.
 
 import { type ProbeAnswer, probeEveryMs } from './probe.js'
 
@@ -12,11 +11,11 @@ export interface Outage {
   readonly calls: number
   /** Why its first call failed. */
   readonly why: string
-  /** False: no call was answered after it. */
+  /** False if no later call succeeded. */
   readonly isOver: boolean
-  /** Null: no fault had begun. */
+  /** The fault that probably caused it, or null if no fault had begun. */
   readonly fault: string | null
-  /** All faults that were in force when it began. */
+  /** All faults that were active when it began. */
   readonly inForce: readonly string[]
 }
 
@@ -27,7 +26,7 @@ export interface ProbeReport {
   readonly share: number
   readonly longestOutageMs: number
   readonly outageCount: number
-  /** In the order of time; of very many, the longest. */
+  /** In time order. If there are very many, only the longest are kept. */
   readonly outages: readonly Outage[]
 }
 

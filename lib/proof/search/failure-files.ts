@@ -1,4 +1,4 @@
-// Failure files: what tells of a failing seed beside the terminal: what came of it with its strikes, and what clients saw.
+// Writes the files for a failing seed: its result with the injected faults, and the history that clients saw.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'

@@ -1,4 +1,4 @@
-// Here: runs seeds in this thread, one after the other, so that the progress of a single long run can be told.
+// Runs seeds one after another in this thread, so that a single long run can report its progress.
 
 import type { Onlooker } from '../../runtime/sim/index.js'
 import type { SeedFailure, SeedTask } from '../../runtime/threads/seed-pool.js'

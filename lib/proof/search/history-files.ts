@@ -1,5 +1,5 @@
-// History files: what clients saw, as lines for a checker (`kabuki check`) and as a page for a person: the smallest part of it that
-// breaks the promise, where the history alone shows that.
+// Formats a history as JSON lines for `kabuki check` and as an HTML page. If the history alone shows the violation, the page shows the
+// smallest part of it that does.
 
 import {
   type AnyHistory,

@@ -1,4 +1,4 @@
-// search: runs many seeds, and shrinks those that fail.
+// Runs many seeds, and shrinks those that fail.
 
 export { writeFailure } from './failure-files.js'
 export { Here } from './here.js'

@@ -1,4 +1,4 @@
-// Search: many seeds of workloads, side by side; what they broke, what they exercised, and what it cost.
+// Runs many seeds of the workloads in parallel, and reports what they violated, what they exercised and what they cost.
 
 import type { SeedFailure, SeedTask } from '../../runtime/threads/seed-pool.js'
 import { isFailing, type Judged, type RunOptions, type SeedAnswer, type WorkloadName, workloads } from '../workloads/index.js'
@@ -34,7 +34,7 @@ export interface LotFound<Name extends string = WorkloadName, Answer extends Jud
 export interface Found<Name extends string = WorkloadName, Answer extends Judged = SeedAnswer> {
   readonly lots: readonly LotFound<Name, Answer>[]
   readonly virtualMs: number
-  /** Of all threads together. */
+  /** Summed over all threads. */
   readonly processorMs: number
   readonly tookMs: number
 }
@@ -47,11 +47,11 @@ export interface Done {
 }
 
 const shareMin = 0.1
-const eventSeedsMin = 20 // Of fewer a tenth says nothing.
+const eventSeedsMin = 20 // With fewer seeds, a 10% threshold means nothing.
 const faultSeedsMin = 100 // Each is off in half of the runs anyway.
 const sameGuarantee = 'the same seed gives the same run'
 
-/** Of our workloads, which also say what they are to exercise. */
+/** Searches the built-in workloads, and also reports the events that they exercised too rarely. */
 export async function search(...asked: Parameters<typeof searchAny<WorkloadName, SeedAnswer>>): Promise<Found> {
   const found = await searchAny<WorkloadName, SeedAnswer>(...asked)
   return { ...found, lots: found.lots.map(one => ({ ...one, rare: rareOf(one.lot, one.results) })) }
@@ -131,7 +131,7 @@ export const isSound = ({ lots }: Found<string, Judged>): boolean =>
 
 // What was exercised ---------------------------------------------------------------------------------
 
-/** Of the seeds, those of which that many are not 0. */
+/** The fraction of seeds for which `times` is above 0. */
 export const shareOf = (results: readonly SeedAnswer[], times: (result: SeedAnswer) => number | undefined): number =>
   results.length === 0 ? 0 : results.filter(result => (times(result) ?? 0) > 0).length / results.length
 

@@ -1,4 +1,4 @@
-// Shrinking: tries smaller and smaller cases of a failing seed side by side, within a number of runs.
+// Tries ever smaller variants of a failing seed in parallel, up to a limit on the number of runs.
 
 import type { SeedPool } from '../../runtime/threads/seed-pool.js'
 import {
@@ -44,7 +44,7 @@ export const brokenOf = ({ violations, unknown }: Judged): readonly string[] => 
   ...(unknown === undefined ? [] : [undecided])
 ]
 
-/** Of one of our workloads. */
+/** Shrinks a failure of a built-in workload. */
 export function shrunk(
   pool: Runner,
   module: string,

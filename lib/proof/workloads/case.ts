@@ -1,4 +1,4 @@
-// Case: one run as the command that gives it again.
+// A case identifies one run, and can be formatted as the command that repeats it.
 
 import type { RunOptions } from './run.js'
 import type { WorkloadName } from './workloads.js'

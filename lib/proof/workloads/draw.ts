@@ -1,4 +1,4 @@
-// Draw: how plans draw from their seed.
+// Helpers that draw random values for plans.
 
 import { integerBelow, type Random } from '../../runtime/std/index.js'
 

@@ -1,4 +1,4 @@
-// chaos: workloads as values: what to run in the simulator, what to break, and the verdict; and how to make a failing run smaller.
+// The workloads of `kabuki sim`: what to run, which faults to inject and what to check. It also shrinks failing runs.
 
 export { type Case, commandOf, flagsOf } from './case.js'
 export type { ClusterCast } from './cluster/cast.js'

@@ -1,4 +1,4 @@
-// Order: one run as a pool of threads is asked for it, and what it hands back: plain data both.
+// The request for one run that is sent to a thread pool, and its response. Both are plain data.
 
 import type { ApiHistory, AuthHistory, History, LeaseHistory } from '../check/index.js'
 import type { ClusterCast } from './cluster/cast.js'
@@ -14,11 +14,11 @@ export interface SeedOrder {
 
 export interface SeedAnswer extends RunResult {
   readonly history?: History
-  /** Of a whole cluster, whose clients see no store. */
+  /** Present for a whole cluster, whose clients do not see the store. */
   readonly api?: ApiHistory
-  /** Of clients whose leases are what it is about. */
+  /** Present for the lease workload. */
   readonly leases?: LeaseHistory
-  /** Of those who have users and roles. */
+  /** Present for the auth workload. */
   readonly auth?: AuthHistory
   /** Its end was a time in which nothing failed. */
   readonly isQuiet?: boolean

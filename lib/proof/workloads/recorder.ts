@@ -1,4 +1,4 @@
-// Recorder: writes down what clients do, as they do it. Times are the world's, which no client sees.
+// Records the clients' operations as they happen, using the simulator's clock, which no client sees.
 
 import { ask, type Flow, type Outcome, type Ref } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'

@@ -1,4 +1,4 @@
-// Run: what a run is told beside its seed, and what came of it, as plain data that crosses threads.
+// The options and the result of a run, as plain data that can cross threads.
 
 import type { AnyActor } from '../../runtime/actor/index.js'
 import type { Handover, Injection, LogRecord, Onlooker } from '../../runtime/sim/index.js'
@@ -10,7 +10,7 @@ export interface RunOptions {
   readonly forMs?: number
   /** Only these kinds of fault, and all of them. Default: what the seed draws. */
   readonly faults?: readonly string[]
-  /** Of the strikes that fall due only these, by number. */
+  /** Inject only the faults with these numbers. */
   readonly strikes?: readonly number[]
   /** So many of the clients, and of those who only watch. */
   readonly clients?: number
@@ -28,7 +28,7 @@ export interface RunViolation {
 
 export interface RunResult {
   readonly seed: number
-  /** Of the store. */
+  /** The number of store members. */
   readonly members: number
   readonly violations: readonly RunViolation[]
   /** Why something could not be decided: not a pass. */
@@ -62,7 +62,7 @@ export interface Run {
   readonly api?: ApiHistory
   readonly leases?: LeaseHistory
   readonly auth?: AuthHistory
-  /** Of the API's clients: nothing failed at the end, and watches could catch up. */
+  /** For API histories: the run ended without faults, so watches had time to catch up. */
   readonly isQuiet?: boolean
   /** The store forgets by itself, and not only when it is asked. */
   readonly compactsByItself: boolean

@@ -1,8 +1,8 @@
-// Shrink: makes a failing case smaller: shorter, fewer strikes, fewer clients, fewer operations, for as long as the same promise is
-// broken. Pure: it yields cases to try, best first, and is told what became of each.
+// Shrinks a failing case: a shorter run, then fewer faults, clients and operations. It is a pure generator that yields cases to try, best
+// first. Faults are reduced by delta debugging (Zeller and Hildebrandt, 2002) and the rest by halving, so the result is small but not
+// minimal.
 //
-// Guarantee: what it returns is the case it was given, or one that was tried and fails with the same guarantee.
-// It finds a small case, not the smallest: strikes by delta debugging (Zeller and Hildebrandt, 2002), the rest by halves.
+// Guarantee: it returns the original case, or one that was tried and violates the same guarantee.
 
 import type { Case } from './case.js'
 import type { RunOptions } from './run.js'

@@ -1,4 +1,4 @@
-// Workload: what to run in the simulator, what may break, and what runs should exercise: a value, one line in `workloads`.
+// A workload is a value that says what to simulate, which faults apply and what runs should exercise. workloads.ts lists them all.
 
 export interface Workload {
   readonly name: string
@@ -13,6 +13,6 @@ export interface Workload {
   readonly faults: readonly string[]
   /** What runs may exercise; a workload that never does proves little. */
   readonly events: readonly string[]
-  /** Of these each must occur in a share of seeds; of faults all must. */
+  /** Each of these events, like each fault, must occur in a minimum fraction of seeds. */
   readonly wanted: readonly string[]
 }

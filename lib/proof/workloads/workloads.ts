@@ -1,4 +1,4 @@
-// Workloads: those there are, by name.
+// All workloads, by name.
 
 import { auth } from './auth/auth.js'
 import { kubernetes } from './cluster/kubernetes.js'

@@ -1,4 +1,4 @@
-// Live faults: a seed draws the same ones whatever the cluster does, and what they broke is whole again afterwards.
+// Tests that a seed draws the same faults whatever the cluster does, and that all of them are healed afterwards.
 
 import t from 'tap'
 import { catalogue, readFault } from '../../../lib/faults/index.js'

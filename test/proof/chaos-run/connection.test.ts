@@ -1,4 +1,4 @@
-// Connection: what the client of a chaos run makes of answers that hold no objects.
+// Tests how the client of a chaos run handles responses that contain no objects.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createSecureServer } from 'node:http2'

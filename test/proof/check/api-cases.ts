@@ -1,4 +1,4 @@
-// Small histories of an API server's clients, each with the one guarantee that it breaks.
+// Small API histories, each of which violates one guarantee.
 
 import {
   type ApiAsked,

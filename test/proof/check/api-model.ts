@@ -1,5 +1,5 @@
-// API model: a server of config maps that is slow and obvious, with at most one fault, used by the users and watchers of the real
-// workloads; every request takes effect at one moment between its beginning and its end.
+// A simple model of an API server for ConfigMaps, with at most one planted bug. The real workloads' users and watchers call it, and every
+// request takes effect at one moment between its start and end.
 
 import { type Resource, type Result, resources, statusError } from '../../../lib/kubernetes/client/index.js'
 import { type ApiObject, applyMergePatch, cloneJson, type Json } from '../../../lib/kubernetes/object/index.js'

@@ -1,5 +1,4 @@
-// The API checkers: small histories, each with the one guarantee it breaks; then a model of an API server that is healthy, or has one
-// fault, used by the users and watchers of the real workloads.
+// Tests the API checkers on small histories that each violate one guarantee, and then on a model API server with and without bugs.
 
 import t from 'tap'
 import {

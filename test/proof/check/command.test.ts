@@ -1,4 +1,4 @@
-// kabuki check, as a user calls it: what it prints and what it exits with.
+// Tests the output and exit codes of `kabuki check`.
 
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -16,11 +16,11 @@ const isLong = process.env.KABUKI_LONG !== undefined
 t.test('the exit code is the verdict', async t => {
   const cases: [file: string, code: number, says: RegExp][] = [
     ['store-good.jsonl', 0, /^passed: 6 operations, 1 watches\n$/],
-    ['watch-back-in-time.jsonl', 1, /unique: a watch sees an event once[\s\S]*the smallest history found[\s\S]*"partial":true/],
+    ['watch-back-in-time.jsonl', 1, /unique: a watch delivers each event only once[\s\S]*the smallest history found[\s\S]*"partial":true/],
     ['register-new-old-inversion.jsonl', 1, /^violated: 4 operations[\s\S]*takes effect at one instant/],
     ['api-counter-good.jsonl', 0, /^passed: 3 operations\n$/],
-    ['api-stale-read.jsonl', 1, /^violated: 3 operations\n\na read without a resourceVersion sees everything/],
-    ['lease-ends-before-its-time.jsonl', 1, /^violated: 7 operations[\s\S]*a lease lives for its time[\s\S]*\(4 lines, as a file/],
+    ['api-stale-read.jsonl', 1, /^violated: 3 operations\n\na read without a resourceVersion reflects everything/],
+    ['lease-ends-before-its-time.jsonl', 1, /^violated: 7 operations[\s\S]*a lease lasts for its TTL[\s\S]*\(4 lines, as a file/],
     // To search up to the bound takes half a minute: `npm run test:long`.
     ...(isLong ? ([['store-odd-puts-unknown.jsonl', 3, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]] as const) : [])
   ]
@@ -35,12 +35,12 @@ t.test('the exit code is the verdict', async t => {
 t.test('bad input', async t => {
   for (const [args, input, says] of [
     [['/nowhere/x.jsonl'], '', /x\.jsonl: there is no such file/],
-    [['-'], 'hello\n', /standard input: line 1: is no JSON/],
+    [['-'], 'hello\n', /standard input: line 1: invalid JSON/],
     [['-'], '', /there is no header/],
     [
       ['-'],
       '{"format":"kabuki history","version":1,"kind":"api"}\n{"op":"get","id":-1}\n',
-      /standard input: line 2: id: wants a whole number from 0 on, has -1/
+      /standard input: line 2: id: expected a non-negative integer, got -1/
     ],
     [[histories], '', /EISDIR/]
   ] as const) {

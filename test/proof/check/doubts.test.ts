@@ -1,4 +1,4 @@
-// The search over lost writes, against one that is slow and obvious: it tries every way to share them out.
+// Compares the search over lost writes with a brute-force search that tries every assignment.
 
 import t from 'tap'
 import {

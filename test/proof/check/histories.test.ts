@@ -1,4 +1,4 @@
-// Known histories, good and bad: each file says in its header what it models and what a check must come to.
+// Checks known good and bad histories. Each file's header says what it models and which verdict is expected.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'

@@ -1,4 +1,4 @@
-// Histories as lines: what is written is read as the same, what is wrong is refused with its line, and what is sampled passes.
+// Tests that histories survive encoding and decoding, that invalid lines are rejected by number, and that sampled histories pass.
 
 import t from 'tap'
 import {
@@ -50,33 +50,33 @@ t.test('bytes that are not text', async t => {
 t.test('what is wrong is refused with its line and its place', async t => {
   const bad: [lines: string[], says: RegExp][] = [
     [[], /no header/],
-    [['{'], /^line 1: is no JSON/],
-    [['{"format":"other"}'], /^line 1: format: wants "kabuki history"/],
-    [['{"format":"kabuki history","version":2,"kind":"store"}'], /^line 1: version: wants 1, has 2/],
-    [['{"format":"kabuki history","version":1,"kind":"queue"}'], /^line 1: kind: wants one of store, register, api, lease/],
-    [[head, '[]'], /^line 2: the line: wants an object/],
-    [[head, '', '{"op":"push"}'], /^line 3: op: wants one of txn/],
-    [[head, '{"op":"revision","client":"c","from":5,"until":4}'], /^line 2: until: wants a time that is not before 5/],
+    [['{'], /^line 1: invalid JSON/],
+    [['{"format":"other"}'], /^line 1: format: expected "kabuki history"/],
+    [['{"format":"kabuki history","version":2,"kind":"store"}'], /^line 1: version: expected 1, got 2/],
+    [['{"format":"kabuki history","version":1,"kind":"queue"}'], /^line 1: kind: expected one of store, register, api, lease/],
+    [[head, '[]'], /^line 2: the line: expected an object/],
+    [[head, '', '{"op":"push"}'], /^line 3: op: expected one of txn/],
+    [[head, '{"op":"revision","client":"c","from":5,"until":4}'], /^line 2: until: expected a time that is not before 5/],
     [
       [head, '{"op":"revision","client":"c","from":5,"until":null,"answer":{"revision":1}}'],
-      /^line 2: until: wants a time, of what was answered/
+      /^line 2: until: expected a time, because the operation returned/
     ],
     [
       [head, '{"op":"range","client":"c","from":0,"until":1,"range":{"key":"a"},"answer":{"revision":2,"kvs":[{"key":"a","value":1}]}}'],
-      /^line 2: answer\.kvs\[0\]\.modRevision: wants a whole number/
+      /^line 2: answer\.kvs\[0\]\.modRevision: expected a non-negative integer/
     ],
     [
       [head, '{"op":"txn","client":"c","from":0,"until":1,"txn":{"success":[{"type":"delete","key":"a"}]},"answer":{"revision":2}}'],
-      /^line 2: answer\.results: wants a list/
+      /^line 2: answer\.results: expected a list/
     ],
     [
       [head, '{"op":"txn","client":"c","from":0,"until":1,"txn":{"success":[{"type":"put","key":"a","value":{"base64":"*"}}]}}'],
-      /value: wants base64/
+      /value: expected base64/
     ],
-    [[head, '{"op":"batch","id":3,"at":0,"revision":1}'], /^line 2: id: wants the number of a watch that was opened/],
+    [[head, '{"op":"batch","id":3,"at":0,"revision":1}'], /^line 2: id: expected the id of a watch opened/],
     [
       ['{"format":"kabuki history","version":1,"kind":"register"}', '{"op":"read","client":"c","from":0,"until":1}'],
-      /^line 2: value: wants a value/
+      /^line 2: value: expected a value/
     ],
     [
       [
@@ -85,40 +85,40 @@ t.test('what is wrong is refused with its line and its place', async t => {
       ],
       /only a cas/
     ],
-    [[api, '{"op":"put","id":1}'], /^line 2: op: wants one of get, list/],
-    [[api, '{"op":"get","client":"c","key":"a","from":0,"until":1}'], /^line 2: id: wants a whole number/],
+    [[api, '{"op":"put","id":1}'], /^line 2: op: expected one of get, list/],
+    [[api, '{"op":"get","client":"c","key":"a","from":0,"until":1}'], /^line 2: id: expected a non-negative integer/],
     [
       [api, '{"op":"get","id":1,"client":"c","key":"a","from":0,"until":1}', '{"op":"get","id":1}'],
-      /^line 3: id: wants a number of its own/
+      /^line 3: id: expected a unique number/
     ],
     [
       [api, '{"op":"get","id":1,"client":"c","key":"a","from":0,"until":1,"answer":{"kind":"list"}}'],
-      /^line 2: answer\.kind: wants one of object, has "list"/
+      /^line 2: answer\.kind: expected one of object, got "list"/
     ],
     [
       [api, '{"op":"get","id":1,"client":"c","key":"a","from":0,"until":1,"answer":{"kind":"object","state":{"key":"a","uid":"u"}}}'],
-      /^line 2: answer\.state\.revision: wants a whole number/
+      /^line 2: answer\.state\.revision: expected a non-negative integer/
     ],
     [
       [api, '{"op":"get","id":1,"client":"c","key":"a","from":0,"until":null,"failure":{"code":404,"reason":"NotFound","definite":true}}'],
-      /^line 2: until: wants a time, of what was answered/
+      /^line 2: until: expected a time, because the operation returned/
     ],
     [
       [api, '{"op":"list","id":1,"client":"c","key":"a","from":0,"until":1,"firstPage":9}'],
-      /^line 2: firstPage: wants the number of a list/
+      /^line 2: firstPage: expected the id of a list/
     ],
-    [[api, '{"op":"list","id":1,"client":"c","key":"a","from":0,"until":1,"selector":{"a":1}}'], /^line 2: selector\.a: wants a string/],
-    [[api, '{"op":"watch","id":1,"session":1,"from":0,"revision":1}'], /^line 2: session: wants the number of a session/],
-    [[api, '{"op":"event","id":1,"at":0,"type":"ADDED"}'], /^line 2: id: wants the number of a watch that was opened/],
-    [[api, '{"op":"stored","key":"a","revision":1}'], /^line 2: op: wants something else/],
-    [[api.replace('}', ',"written":"a"}')], /^line 1: written: wants a list of strings/],
-    [[leases, '{"op":"renew"}'], /^line 2: op: wants one of grant, keepAlive/],
+    [[api, '{"op":"list","id":1,"client":"c","key":"a","from":0,"until":1,"selector":{"a":1}}'], /^line 2: selector\.a: expected a string/],
+    [[api, '{"op":"watch","id":1,"session":1,"from":0,"revision":1}'], /^line 2: session: expected the id of a session/],
+    [[api, '{"op":"event","id":1,"at":0,"type":"ADDED"}'], /^line 2: id: expected the id of a watch opened/],
+    [[api, '{"op":"stored","key":"a","revision":1}'], /^line 2: op: expected another op/],
+    [[api.replace('}', ',"written":"a"}')], /^line 1: written: expected a list of strings/],
+    [[leases, '{"op":"renew"}'], /^line 2: op: expected one of grant, keepAlive/],
     [
       [leases, '{"op":"grant","client":"c","lease":1,"from":0,"until":1,"answer":{"ttlSeconds":1}}'],
-      /^line 2: ttlSeconds: wants a whole number/
+      /^line 2: ttlSeconds: expected a non-negative integer/
     ],
-    [[leases, '{"op":"read","client":"c","lease":1,"from":0,"until":1,"answer":{}}'], /^line 2: answer\.keys: wants a list of strings/],
-    [[leases.replace('}', ',"clockJumps":[{"at":1}]}')], /^line 1: clockJumps\[0\]\.by: wants a whole number/]
+    [[leases, '{"op":"read","client":"c","lease":1,"from":0,"until":1,"answer":{}}'], /^line 2: answer\.keys: expected a list of strings/],
+    [[leases.replace('}', ',"clockJumps":[{"at":1}]}')], /^line 1: clockJumps\[0\]\.by: expected a non-negative integer/]
   ]
   for (const [lines, says] of bad) t.match(decodeHistory(lines), says)
 })
@@ -163,13 +163,13 @@ t.test('the page is whole, takes no text for markup, and shows what is near in a
   const page = violationPage({ title: evil, violations, history })
   t.notMatch(page, /<script|https?:|src=|@import/)
   t.match(page, /&lt;script&gt;alert\(1\)/)
-  t.match(page, /Of the history of a store the 1500 items nearest to it, of \d+/)
+  t.match(page, /The history of a store: the nearest 1500 of \d+/)
   t.match(page, guarantees[violations[0]?.guarantee === guarantees.values ? 'values' : 'noLostWrite'])
   t.ok(victim !== undefined && new RegExp(`class="bar ok marked[^>]*title="${victim.client} `).test(page), 'the wrong answer is marked')
   const opened = page.match(/<(div|section|ol|li|a|p|span|pre|h1|h2)[ >]/g)?.length ?? 0
   const closed = page.match(/<\/(div|section|ol|li|a|p|span|pre|h1|h2)>/g)?.length ?? 0
   t.equal(opened, closed)
-  t.match(violationPage({ title: 'x', violations: [], unknown: 'gave up', history }), /Not decided: this is no pass/)
+  t.match(violationPage({ title: 'x', violations: [], unknown: 'gave up', history }), /Undecided: this is not a pass/)
 })
 
 t.test('many operations of 50 clients over 1,000 keys', async t => {

@@ -1,4 +1,4 @@
-// Laws: which promises about moments a history breaks, when, and by whom.
+// Tests which invariants a history violates, and that the report says when and by whom.
 
 import t from 'tap'
 import type { ApiObject } from '../../../lib/kubernetes/object/index.js'
@@ -33,7 +33,7 @@ t.test('what must always be so', async t => {
     ['nothing happened', [a], [], []],
     ['one after the other', [], [a, change(3, 'ConfigMap a'), change(4, 'ConfigMap b', {})], []],
     ['who did it', [], [a, b], ['2 of them\nat 3, when ConfigMap default/b was created by joe']],
-    ['from the beginning', [a, b], [], ['2 of them\nto begin with']],
+    ['from the beginning', [a, b], [], ['2 of them\nat the start']],
     ['the first time only', [a], [b, change(4, 'ConfigMap c', {})], ['2 of them\nat 3, when ConfigMap default/b was created by joe']],
     ['within one transaction nobody looks', [a], [change(3, 'ConfigMap b', {}), change(3, 'ConfigMap a')], []],
     ['another kind of that name', [a], [{ ...b, object: { ...(b.object as ApiObject), apiVersion: 'example.com/v1' } }], []]
@@ -53,15 +53,15 @@ t.test('what every cluster comes to', async t => {
   const marked = { deletionTimestamp: '2026' }
   for (const [objects, said] of [
     [[change(1, 'Pod p', {}), change(1, 'ConfigMap a', { generation: 2, status: { observedGeneration: 2 } })], ''],
-    [[change(1, 'Pod p', marked)], 'Pod default/p is still there'],
-    [[change(1, 'Pod p', { ...marked, finalizers: ['x/y'] })], 'Pod default/p is still there: it waits for x/y'],
+    [[change(1, 'Pod p', marked)], 'Pod default/p still exists'],
+    [[change(1, 'Pod p', { ...marked, finalizers: ['x/y'] })], 'Pod default/p still exists: it waits for x/y'],
     [[change(1, 'Pod p', { ownerReferences: [owner] }), change(1, 'ConfigMap a', {})], ''],
-    [[change(1, 'Pod p', { ownerReferences: [owner] })], 'Pod default/p is still there without ConfigMap a'],
+    [[change(1, 'Pod p', { ownerReferences: [owner] })], 'Pod default/p still exists without ConfigMap a'],
     [
       [change(1, 'Pod p', { ownerReferences: [owner] }), change(1, 'ConfigMap a', { uid: 'new' })],
-      'Pod default/p is still there without ConfigMap a'
+      'Pod default/p still exists without ConfigMap a'
     ],
-    [[change(1, 'Pod p', { generation: 3, status: { observedGeneration: 2 } })], 'Pod default/p is of generation 3, and its status of 2']
+    [[change(1, 'Pod p', { generation: 3, status: { observedGeneration: 2 } })], 'Pod default/p has generation 3, but observedGeneration 2']
   ] as const) {
     const past = new Past({})
     past.begin(objects, 1)

@@ -1,4 +1,4 @@
-// Known histories of leases: what each breaks, or that it breaks nothing. Times are seconds.
+// Checks known lease histories against the guarantees that they should violate. Times are in seconds.
 
 import t from 'tap'
 import {

@@ -1,4 +1,4 @@
-// What the members of a store say of themselves, and their logs, judged.
+// Tests the checks on the states and logs that store members report.
 
 import t from 'tap'
 import { checkCluster, guarantees, type LogFact } from '../../../lib/proof/check/index.js'

@@ -1,4 +1,4 @@
-// Registers, against a checker that is slow and obvious: it tries every order. And bounds, and what shrinks to what.
+// Compares the register checker with a brute-force one that tries every order. It also tests limits and shrinking.
 
 import t from 'tap'
 import { checkRegisters, type RegisterOperation, searchRegister, shrinkRegisters } from '../../../lib/proof/check/index.js'

@@ -1,4 +1,4 @@
-// Histories as traces: whatever is recorded can be opened by the page, and shows the broken promises when they were broken.
+// Tests that any recorded history converts to a trace that the playground can open, with each violation at the right time.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import * as path from 'node:path'

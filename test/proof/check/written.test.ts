@@ -1,4 +1,4 @@
-// What `kabuki sim --out` writes of each workload, `kabuki check` reads, to the same verdict. `chaos run` has the same users and writes the same.
+// Tests that `kabuki check` reaches the same verdict on the files of `kabuki sim --out`. `chaos run` uses the same clients and format.
 
 import t from 'tap'
 import { checkHistory, decodeHistory } from '../../../lib/proof/check/index.js'

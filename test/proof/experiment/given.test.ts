@@ -1,4 +1,4 @@
-// Experiments from the page: they reach nothing of the host, and run only in a cluster that has what they ask for.
+// Tests that experiments from the dashboard cannot access the host, and run only in a cluster that meets their requirements.
 
 import t from 'tap'
 import { defaultShape } from '../../../lib/plan/index.js'
@@ -8,12 +8,12 @@ const steps = 'steps: [{ wait: 1s }]'
 
 t.test('it names only the files that came with it, and runs no command', async t => {
   const rows = [
-    [{ text: `manifests: examples/shop.yaml\n${steps}` }, /^experiment.yaml:1: manifests: the page reads no files/],
-    [{ text: 'steps: [{ apply: package.json }]' }, /steps\[0\].apply: the page reads no files/],
-    [{ text: 'steps: [{ apply: constructor }]' }, /the page reads no files/],
-    [{ text: 'steps: [{ together: [{ steps: [{ run: date }] }] }]' }, /steps\[0\].run: the page runs no programs/],
-    [{ text: steps, files: 'some' }, /comes as `text`/],
-    [null, /comes as `text`/]
+    [{ text: `manifests: examples/shop.yaml\n${steps}` }, /^experiment.yaml:1: manifests: the dashboard cannot read files/],
+    [{ text: 'steps: [{ apply: package.json }]' }, /steps\[0\].apply: the dashboard cannot read files/],
+    [{ text: 'steps: [{ apply: constructor }]' }, /the dashboard cannot read files/],
+    [{ text: 'steps: [{ together: [{ steps: [{ run: date }] }] }]' }, /steps\[0\].run: the dashboard cannot run programs/],
+    [{ text: steps, files: 'some' }, /needs `text`/],
+    [null, /needs `text`/]
   ] as const
   for (const [given, why] of rows) t.throws(() => readGiven(given), why)
   const files = { 'a.yaml': '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }' }

@@ -1,4 +1,4 @@
-// The reader of experiments: what it makes of a file, and where it says that one is wrong.
+// Tests how experiment files are parsed, and where errors are reported.
 
 import t from 'tap'
 import { judge } from '../../../lib/proof/experiment/condition.js'
@@ -24,7 +24,7 @@ function problemsOf(text) {
 t.test('what is wrong is refused with its line and its path', async t => {
   const nested = depth => (depth === 0 ? '{wait: 1s}' : `{together: [${nested(depth - 1)}]}`)
   const cases = [
-    ['', 'x.yaml:1: an experiment is a map'],
+    ['', 'x.yaml:1: an experiment must be a map'],
     ['kind: Pod', 'x.yaml:1: this is a Kubernetes object'],
     ['question: why\nsteps: [', 'x.yaml:2: did not find expected node content'],
     [`${step('wait: 1s')}steps: []`, 'x.yaml:4: key "steps" already set'],
@@ -34,13 +34,13 @@ t.test('what is wrong is refused with its line and its path', async t => {
     [`${step('wait: 1s')}alway: []`, 'x.yaml:4: alway: is not known; there are question,'],
     [`cluster:\n  nodes: 2\n  stores: 2\n${step('wait: 1s')}`, 'x.yaml:3: cluster.stores: must be an odd number'],
     [`cluster: {nodes: 101}\n${step('wait: 1s')}`, 'x.yaml:1: cluster.nodes: must be a whole number from 0 to 100'],
-    [step('kill: store'), 'x.yaml:3: steps[1]: has kill; a step has one of fault,'],
-    [step('{wait: 1s, clock: 1s}'), 'x.yaml:3: steps[1]: has wait, clock; a step has one of'],
+    [step('kill: store'), 'x.yaml:3: steps[1]: has kill; a step needs exactly one of fault,'],
+    [step('{wait: 1s, clock: 1s}'), 'x.yaml:3: steps[1]: has wait, clock; a step needs exactly one of'],
     [step('wait: 10'), 'x.yaml:3: steps[1].wait: must be a duration with its unit'],
     [step('wait: 2h'), 'x.yaml:3: steps[1].wait: must be from 0ms to 1h'],
     [step('wait: 1s\n    within: 2s'), 'x.yaml:4: steps[1].within: is not known'],
     [step('wait:\n      get: pods\n      selector: "a b"'), 'x.yaml:5: steps[1].wait.selector: '],
-    [step('expect: {get: pods, count: 1, atMost: 2}'), 'x.yaml:3: steps[1].expect.count: cannot stand beside'],
+    [step('expect: {get: pods, count: 1, atMost: 2}'), 'x.yaml:3: steps[1].expect.count: cannot be combined with'],
     [step('expect: {get: pods, atLeast: 3, atMost: 2}'), 'x.yaml:3: steps[1].expect.atLeast: is more than atMost'],
     [step('expect:\n      get: pods\n      where:\n        a.b: [1]'), 'x.yaml:6: steps[1].expect.where.a.b: must be text'],
     [step('expect: {parts: store, condition: Ready}'), 'x.yaml:3: steps[1].expect.condition: is not known'],
@@ -53,12 +53,12 @@ t.test('what is wrong is refused with its line and its path', async t => {
     [step('apply: [two.yaml]'), 'x.yaml:3: steps[1].apply[0]: two.yaml: object 2 needs apiVersion'],
     [step('apply: bad.yaml'), 'x.yaml:3: steps[1].apply: bad.yaml: line '],
     [step('run: kubectl get pods'), 'x.yaml:3: steps[1].run: no outside program can reach the simulator'],
-    [step(nested(4)), 'x.yaml:3: steps[1].together[0].together[0].together[0].together: steps are nested up to 4 deep'],
+    [step(nested(4)), 'x.yaml:3: steps[1].together[0].together[0].together[0].together: steps can be nested at most 4 deep'],
     [`steps:\n${'  - wait: 1s\n'.repeat(201)}`, 'x.yaml:1: steps: has 201 entries; the limit is 200'],
     [`probes:\n  - call: web\n${step('wait: 1s')}`, 'x.yaml:2: probes[0].call: must be service/NAME'],
     [
       `probes:\n  - call: api/read\n    answered: {atLeast: 1}\n${step('wait: 1s')}`,
-      'x.yaml:3: probes[0].answered.atLeast: must be a share'
+      'x.yaml:3: probes[0].answered.atLeast: must be a percentage'
     ]
   ]
   for (const [text, wanted] of cases) t.equal(problemsOf(text).slice(0, wanted.length), wanted)
@@ -85,8 +85,8 @@ t.test('a condition tests each, and counts', async t => {
   const pods = [pod('a', 'worker-1', 'True'), pod('b', 'worker-2', 'True'), pod('c', 'worker-2', 'False')]
   const cases = [
     ['', pods, true, '3 of 3'],
-    ['', [], false, 'there is none'],
-    ['count: 0', [], true, 'there is none'],
+    ['', [], false, 'none found'],
+    ['count: 0', [], true, 'none found'],
     ['condition: Ready', pods, false, '2 of 3 (c: Ready is False)'],
     ['condition: Ready, atLeast: 2', pods, true, '2 of 3'],
     ['condition: Ready=False, atMost: 0', pods, false, '1 of 3 (c)'],

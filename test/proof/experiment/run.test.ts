@@ -1,4 +1,4 @@
-// Experiments in the simulator: verdicts, refusals that break nothing, one run for one seed, and the examples.
+// Tests experiments in the simulator: verdicts, rejections without side effects, determinism, and the examples.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'

@@ -1,4 +1,4 @@
-// A probe: how it is written, what its calls add up to, and whether a simulated cluster would answer them.
+// Tests the probe syntax, how calls add up to outages, and whether a simulated cluster would respond.
 
 import t from 'tap'
 import { type Probe, ProbeTally, probeLines, readProbe, simulatedAnswer } from '../../../lib/proof/probe/index.js'
@@ -31,7 +31,7 @@ t.test('calls that fail in a row are one outage, with the fault behind it', asyn
     'service/web answered 4 of 10 calls (40%); longest outage: 300ms',
     ...['  at 0ms, for 100ms: refused', '    before any fault'],
     ...['  at 300ms, for 300ms: refused', '    after kill worker-1'],
-    ...['  at 800ms, for 200ms and to the end: refused', '    after cut worker-2']
+    ...['  at 800ms, for 200ms until the end: refused', '    after cut worker-2']
   ])
 })
 
@@ -64,9 +64,9 @@ t.test('a simulated cluster answers if an endpoint runs and is reached', async t
   }
   t.equal(why({}), '')
   t.equal(why({ cuts: ['b>a', 'b>c'] }), '', 'the caller is not on the node that is cut off')
-  t.equal(why({ cuts: ['a>b', 'a>c'] }), 'b reaches none of its endpoints')
-  t.equal(why({ down: ['a'] }), 'none of its endpoints runs', 'though the API still lists it as ready')
-  t.equal(why({ state: { waiting: {} } }), 'none of its endpoints runs')
+  t.equal(why({ cuts: ['a>b', 'a>c'] }), 'b cannot reach any of its endpoints')
+  t.equal(why({ down: ['a'] }), 'none of its endpoints is running', 'though the API still lists it as ready')
+  t.equal(why({ state: { waiting: {} } }), 'none of its endpoints is running')
   t.equal(why({ ready: false }), 'it has no ready endpoint')
   t.equal(why({ text: 'service/web:81' }), 'it has no TCP port 81')
   t.equal(why({ text: 'service/other' }), 'there is no such Service')

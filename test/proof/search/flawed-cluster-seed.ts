@@ -1,5 +1,4 @@
-// Flawed cluster seed: runs of a whole cluster with a mistake in it: the API answers who gets or writes a config map with
-// one uid for all of them. Lists and watches show others.
+// Runs a whole cluster with a planted bug: gets and writes return the same uid for every ConfigMap, unlike lists and watches.
 
 import { perform, type SeedAnswer, type SeedOrder } from '../../../lib/proof/workloads/index.js'
 import { cast } from '../../../lib/simulation/node/cluster-seed.js'

@@ -1,5 +1,4 @@
-// Flawed seed: runs of the store with a mistake in it, for what is to find such mistakes: a member that has been started again
-// answers every read from its own state, however old.
+// Runs the store with a planted bug: a restarted member serves every read from its own state, however stale.
 
 import { store } from '../../../actors/store.js'
 import { perform, type SeedAnswer, type SeedOrder } from '../../../lib/proof/workloads/index.js'

@@ -1,5 +1,5 @@
-// Here: runs seeds in this thread, one after the other, where a pool has threads of its own. Code that another test of this process ran is
-// compiled already, and that takes longer than most seeds.
+// Runs seeds one after another in this thread instead of a pool. That reuses code that other tests in this process have already compiled,
+// and compiling takes longer than most seeds.
 
 import type { SeedFailure, SeedTask } from '../../../lib/runtime/threads/seed-pool.js'
 

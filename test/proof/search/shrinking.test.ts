@@ -1,4 +1,4 @@
-// A mistake planted in the store is found, and the seed that found it is made smaller: fewer strikes, fewer clients, shorter.
+// Tests that a bug planted in the store is found, and that its seed shrinks to a shorter run with fewer faults and clients.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -24,7 +24,7 @@ t.test('a member that answers reads from its own state once it has been started 
   const [result] = failing
   if (result === undefined) return
   const broken = result.violations[0]?.guarantee
-  t.match(broken, /at least as new as every answer/)
+  t.match(broken, /at least as new as every response/)
   const whole = { workload, seed: result.seed, options: { forMs } } as const
   const told: number[] = []
   const small = await shrunk(here, module, { case: whole, result }, runsMax, runs => void told.push(runs))

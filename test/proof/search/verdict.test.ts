@@ -1,4 +1,4 @@
-// What a search makes of the answers of its seeds, and what it says of them. The answers are made up.
+// Tests how a search evaluates and reports its seeds, using made-up results.
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-// What is checked of a whole cluster, on small histories: each that breaks a promise is told from one that does not.
+// Tests the whole-cluster checks on small histories, with and without a violation.
 
 import t from 'tap'
 import type { ClusterHistory } from '../../../lib/proof/workloads/cluster/history.js'
@@ -67,7 +67,7 @@ t.test('a replica set never has more pods than were asked for', async t => {
   }
 })
 
-t.test('nothing is deleted whose owner lives', async t => {
+t.test('an object is never garbage collected while its owner exists', async t => {
   const right = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'o' }
   const dying = { deletionTimestamp: 'now', finalizers: ['foregroundDeletion'] }
   const table: [string, owner: object | undefined, reference: object, broken: boolean, namespace?: string | undefined][] = [
@@ -110,7 +110,7 @@ t.test('nothing is deleted whose owner lives', async t => {
   }
 })
 
-t.test('what a quota counts is never created beyond what it allows', async t => {
+t.test('objects are never created beyond their quota', async t => {
   const secret = (name: string) => ({ key: `secrets/default/${name}`, state: { metadata: { name } } })
   const quota = (used: number) => ({
     key: 'resourcequotas/default/few',
@@ -149,7 +149,7 @@ t.test('what is missing of what users made to rule others', async t => {
     [{}, undefined],
     [{ definitions: [{ ...definition, status: {} }] }, /is not established/],
     [{ kinds: [{ ...kind, isServed: false }] }, /are not served/],
-    [{ definitions: [], kinds: [{ ...kind, isServed: false }] }, /1 objects of .* are there without it/],
+    [{ definitions: [], kinds: [{ ...kind, isServed: false }] }, /1 objects of .* exist without it/],
     [{ definitions: [], kinds: [{ ...kind, stored: 0 }] }, /are served without it/],
     [{ secrets: 2 }, /counts 1 secrets of 2/],
     [{ quotas: [{ ...quota, spec: { hard: counted(6) } }] }, /is not observed/],
@@ -245,7 +245,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
       ['pods/default/a', { ...bound, status: runs }],
       ['pods/default/a', undefined]
     ],
-    /containers have ended/
+    /containers have stopped/
   ],
   [
     'with its node',
@@ -289,7 +289,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
       ['jobs/default/j', over(5)],
       ['jobs/default/j', over(5, '2026-01-01T00:00:14Z')]
     ],
-    /stays for as long/
+    /is kept for its ttlSecondsAfterFinished/
   ],
   ['an eviction is charged', evicted, undefined],
   ['twice for one', [...twoHealthy, ['poddisruptionbudgets/default/k', budget(1, 'a')]], /as many healthy pods/],

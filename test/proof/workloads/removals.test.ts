@@ -1,5 +1,5 @@
-// Who must not lead any more: not yet who was removed and cannot know, as in membership seed 7001410, where the member that decided the removal
-// was paused before it told of it.
+// Tests when a removed member must stop leading. It may still lead while it cannot know of its removal, as in membership seed 7001410,
+// where the member that committed the removal was paused before it could announce it.
 
 import t from 'tap'
 import { Removals } from '../../../lib/proof/workloads/store/removals.js'

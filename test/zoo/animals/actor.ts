@@ -1,4 +1,4 @@
-// Animals of the runtime.
+// Planted bugs in the actor runtime.
 
 import type { Animal } from '../animal.js'
 

@@ -1,4 +1,4 @@
-// API: the whole verdict on a history of the Kubernetes API.
+// Runs all checks on a history of the Kubernetes API.
 
 import { type ApiViolation, ApiViolations } from './guarantee.js'
 import type { ApiHistory } from './history.js'

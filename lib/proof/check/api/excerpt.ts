@@ -1,4 +1,4 @@
-// API excerpt: operations, states and events as short lines of text, for a reader of a violation.
+// Formats API operations, states and events as short lines for violation reports.
 
 import { timeOf } from '../excerpt.js'
 import type { ApiEvent, ApiOperation, ApiOutcome, ApiState, ApiWatchSession } from './history.js'
@@ -22,7 +22,7 @@ export function describeApiOperation(operation: ApiOperation): string {
 }
 
 function describeOutcome(outcome: ApiOutcome | undefined): string {
-  if (outcome === undefined) return 'no answer'
+  if (outcome === undefined) return 'no response'
   switch (outcome.kind) {
     case 'object':
       return describeState(outcome.state)
@@ -32,7 +32,7 @@ function describeOutcome(outcome: ApiOutcome | undefined): string {
     case 'marked':
       return `${outcome.kind} ${outcome.uid.slice(0, uidLength)}`
     case 'failed':
-      return `${outcome.definite ? 'refused' : 'in doubt'}: ${outcome.code} ${outcome.reason}`
+      return `${outcome.definite ? 'rejected' : 'in doubt'}: ${outcome.code} ${outcome.reason}`
   }
 }
 

@@ -1,35 +1,35 @@
-// API guarantee: what the Kubernetes API promises its clients, each as one value whose text is the promise; and violations of it.
+// The guarantees that the Kubernetes API gives its clients, each identified by the sentence that states it, and their violations.
 
 export const apiGuarantees = {
-  agreement: 'an object at one resourceVersion is one state, whoever is shown it',
-  noLostWrite: 'an acknowledged write is in the history, at the resourceVersion that was answered',
-  noInvention: 'every change of an object is one that somebody asked for and was not refused',
+  agreement: 'all clients see the same state of an object at a given resourceVersion',
+  noLostWrite: 'an acknowledged write is in the history, at the resourceVersion that was returned',
+  noInvention: 'every change to an object comes from a request that was not rejected',
   atMostOnce: 'a write takes effect at most once',
-  writeOrder: 'a write has a resourceVersion above all that were seen before it was asked for',
+  writeOrder: 'a write gets a higher resourceVersion than any seen before it was sent',
   optimistic: 'an update that names a resourceVersion succeeds only on the object at that resourceVersion',
-  precondition: 'a write that names a uid succeeds only on the object of that uid',
-  noLostUpdate: 'an increment adds to all increments before it',
-  noOverwrite: 'what a user asked for stays until a user asks for something else',
-  conflictOnlyIfChanged: 'a write is refused as a conflict only if the object was changed or may have been',
-  createOnce: 'a create succeeds only where there is no object of the name',
-  existsOnlyIfCreated: 'a create is refused as AlreadyExists only if the object exists or may exist',
-  uidOnce: 'a uid is of one object, once',
+  precondition: 'a write that names a uid succeeds only on the object with that uid',
+  noLostUpdate: 'an increment never overwrites an earlier increment',
+  noOverwrite: 'the desired state that a user wrote stays until a user changes it',
+  conflictOnlyIfChanged: 'a write fails with Conflict only if the object may have changed',
+  createOnce: 'a create succeeds only if no object has that name',
+  existsOnlyIfCreated: 'a create fails with AlreadyExists only if the object may exist',
+  uidOnce: 'a uid belongs to one object and is never reused',
   immutable: 'metadata.uid and metadata.creationTimestamp of an object never change',
   deletionStays: 'metadata.deletionTimestamp is never unset',
-  generation: 'metadata.generation grows by one with each change of what is desired, and with nothing else',
-  consistent: 'a read without a resourceVersion sees everything that anybody was told of before it was asked for',
-  monotonic: 'for one client, consistent reads never go back',
-  notOlderThan: 'a read with a resourceVersion is not older than that',
-  exact: 'a list at exactly a resourceVersion is as of that',
-  snapshot: 'a list is what there was at its resourceVersion: all of it, once, and nothing else',
-  chunks: 'all pages of a list are as of the resourceVersion of the first',
-  watchOrdered: 'a watch tells changes in the order of their resourceVersions, from the one it was given on',
-  watchUnique: 'a watch tells a change once',
-  watchReliable: 'a list and the watch from it miss nothing',
-  watchTrue: 'a watch tells only what happened',
-  watchTypes: 'ADDED, MODIFIED and DELETED say what a change is to those who select as this watch does',
-  bookmark: 'nothing at or before a bookmark’s resourceVersion is still to come',
-  watchCaughtUp: 'a watch that is open while nothing fails catches up'
+  generation: 'metadata.generation increases by one with each change to the desired state, and at no other time',
+  consistent: 'a read without a resourceVersion reflects everything that any client saw before the read was sent',
+  monotonic: 'a client’s consistent reads never go back in time',
+  notOlderThan: 'a read with a resourceVersion returns data at least that new',
+  exact: 'a list at an exact resourceVersion returns the state at that version',
+  snapshot: 'a list contains exactly the objects that existed at its resourceVersion, each once',
+  chunks: 'all pages of a list have the resourceVersion of the first page',
+  watchOrdered: 'a watch delivers changes in resourceVersion order, starting after the requested version',
+  watchUnique: 'a watch delivers each change only once',
+  watchReliable: 'a list followed by a watch misses no change',
+  watchTrue: 'a watch delivers only changes that happened',
+  watchTypes: 'each event has the right type (ADDED, MODIFIED or DELETED) for the watch’s selector',
+  bookmark: 'a watch sends a bookmark only after all changes up to its resourceVersion',
+  watchCaughtUp: 'an open watch catches up when there are no faults'
 } as const
 
 export type ApiGuarantee = (typeof apiGuarantees)[keyof typeof apiGuarantees]
@@ -39,7 +39,7 @@ export interface ApiViolation {
   readonly excerpt: string
 }
 
-const ofOneMax = 5 // Of one guarantee the first few say it all.
+const ofOneMax = 5 // Per guarantee. The first few violations are enough.
 
 export class ApiViolations {
   readonly list: ApiViolation[] = []

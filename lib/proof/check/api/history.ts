@@ -1,32 +1,32 @@
-// API history: what clients asked of the Kubernetes API, when, and what came of it; what watches told; as plain data.
+// A history of the Kubernetes API as plain data: the clients' requests with their times and outcomes, and the events of their watches.
 //
-// Times are of one clock that no component has, in microseconds. Keys are `resource/namespace/name`: `configmaps/default/a`; what begins
-// with a prefix such as `configmaps/default/` is what a list or a watch is about. Resource versions are ordered: they are revisions of
-// one store. Kubernetes promises that order to clients from 1.35 on; here it is what makes the reference.
+// Times are microseconds on a single clock that no component can read. Keys have the form `resource/namespace/name`, and a list or watch
+// covers a prefix such as `configmaps/default/`. Resource versions are revisions of one store, so they are ordered. Kubernetes guarantees
+// this order to clients from 1.35 on, and the checker builds its reference from it.
 
 import { getOwn } from '../../../runtime/std/index.js'
 
 export type ApiVerb = 'get' | 'list' | 'create' | 'update' | 'patch' | 'delete'
 
-/** What is kept of an object as somebody was shown it. */
+/** The recorded summary of an object that a client saw. */
 export interface ApiState {
   readonly key: string
   readonly uid: string
   readonly revision: number
-  /** 0: its kind has none. */
+  /** 0 if the kind has no generation. */
   readonly generation: number
-  /** Digest of all but apiVersion, kind and metadata.resourceVersion. */
+  /** Digest of everything except apiVersion, kind and metadata.resourceVersion. */
   readonly content: string
-  /** Digest of what `metadata.generation` counts the changes of. */
+  /** Digest of the fields whose changes increase `metadata.generation`. */
   readonly desired: string
-  /** Digest of what it counts the changes of by some requests, and not by others. */
+  /** Digest of the fields whose changes increase the generation for some requests only. */
   readonly besides: string
   readonly labels: Readonly<Record<string, string>>
   readonly created: string
   readonly deleting: boolean
-  /** Which write it shows: what the last of the recorded writes left in it; '' if none did. */
+  /** Identifies the last recorded write to the object, or is '' if there was none. */
   readonly mark: string
-  /** Of an object that is a counter: how often it was increased. */
+  /** If the object is a counter, how often it was incremented. */
   readonly tally: number | undefined
 }
 
@@ -39,7 +39,7 @@ export const selects = (selector: ApiSelector | undefined, { labels }: ApiState)
 export type ApiOutcome =
   | { readonly kind: 'object'; readonly state: ApiState }
   | { readonly kind: 'list'; readonly revision: number; readonly states: readonly ApiState[]; readonly more: boolean }
-  /** The answer to a deletion: the object is gone, or it is marked and goes later. */
+  /** The response to a deletion: the object is gone, or is marked for deletion. */
   | { readonly kind: 'gone' | 'marked'; readonly uid: string }
   | {
       readonly kind: 'failed'
@@ -53,9 +53,9 @@ export type ApiOutcome =
 export interface ApiAsked {
   readonly client: string
   readonly verb: ApiVerb
-  /** Of the object; of a list, the prefix of what is listed. */
+  /** The object's key, or the key prefix for a list. */
   readonly key: string
-  /** What this write leaves in the object; '' of what leaves nothing. */
+  /** The mark that this write leaves in the object, or '' if it leaves none. */
   readonly mark?: string
   /** Preconditions. */
   readonly sentRevision?: number
@@ -113,7 +113,7 @@ export interface ApiChange {
 export interface ApiHistory {
   readonly operations: readonly ApiOperation[]
   readonly sessions: readonly ApiWatchSession[]
-  /** All that the store did to these resources. Undefined: nobody read it, and what clients saw together has to do. */
+  /** All the store's changes to these resources. If undefined, the checker relies on what the clients saw. */
   readonly store: { readonly resources: ReadonlySet<string>; readonly changes: readonly ApiChange[] } | undefined
   /** Prefixes of objects that nobody but these clients writes. */
   readonly written: readonly string[]
@@ -123,7 +123,7 @@ export interface ApiHistory {
 
 export const resourceOf = (key: string): string => key.slice(0, key.indexOf('/'))
 
-/** Of a write: nobody knows whether it took effect, or will. */
+/** Whether it is unknown if this write took effect, or will. */
 export const isInDoubt = ({ outcome }: ApiOperation): boolean => outcome === undefined || (outcome.kind === 'failed' && !outcome.definite)
 
 export const isRefused = ({ outcome }: ApiOperation): boolean => outcome?.kind === 'failed' && outcome.definite

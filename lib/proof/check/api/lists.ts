@@ -1,4 +1,4 @@
-// API lists: that a list, whole or in pages, is what there was at its resourceVersion.
+// Checks that a list, whole or in pages, matches the state at its resourceVersion.
 
 import { describeApiOperation, describeState, describeVersion } from './excerpt.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
@@ -65,14 +65,14 @@ function checkSnapshot(snapshot: Snapshot, now: ReadonlyMap<string, Version>, re
   let last = ''
   for (const state of states) {
     if (listed.has(state.key)) return tell(`twice: ${describeState(state)}`)
-    if (state.key < last) return tell(`behind ${last}: ${describeState(state)}`)
+    if (state.key < last) return tell(`out of order after ${last}: ${describeState(state)}`)
     last = state.key
     listed.add(state.key)
-    if (!state.key.startsWith(prefix) || !selects(selector, state)) return tell(`not asked for: ${describeState(state)}`)
+    if (!state.key.startsWith(prefix) || !selects(selector, state)) return tell(`not requested: ${describeState(state)}`)
     const version = now.get(state.key)
     if (state.revision > revision) return tell(`newer than the list: ${describeState(state)}`)
     if (version !== undefined && version.revision !== state.revision) {
-      return tell(`listed: ${describeState(state)}`, `there was: ${describeVersion(version)}`)
+      return tell(`listed: ${describeState(state)}`, `expected: ${describeVersion(version)}`)
     }
   }
   for (const [key, version] of now) {

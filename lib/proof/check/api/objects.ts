@@ -1,4 +1,4 @@
-// API objects: what must hold between the versions of one object, whoever saw them.
+// Checks the relations between the versions of one object, whichever clients saw them.
 
 import { describeApiOperation, describeVersion } from './excerpt.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
@@ -62,7 +62,7 @@ function checkDeletions(key: string, reference: Reference, wrong: ApiViolations)
     wrong.add(
       apiGuarantees.noInvention,
       ...deletions.map(describeVersion),
-      `asked for: ${asked.length}`,
+      `requested: ${asked.length}`,
       ...asked.map(describeApiOperation)
     )
 }

@@ -1,8 +1,6 @@
-// API reads: how fresh an answer has to be, as Kubernetes promises it for each resourceVersion that can be asked for.
-//
-// Without one, a read is linearizable. With N it is not older than N; a list at exactly N is as of N. With '0' it is what some cache
-// has, however old: nothing is promised of its age, only that a list is a snapshot (lists.ts).
-// https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions
+// Checks that each response is as fresh as Kubernetes guarantees for the requested resourceVersion. Without one, a read is linearizable.
+// With N it is not older than N, and an exact list is at N. With '0' it may be arbitrarily old, but a list must still be a snapshot
+// (lists.ts). https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions
 
 import { timeOf } from '../excerpt.js'
 import { describeApiOperation, describeVersion } from './excerpt.js'

@@ -1,6 +1,5 @@
-// API recorder: writes down what clients of the Kubernetes API do, as they do it, and makes of objects what is kept of them.
-//
-// Bounded by what is asked: of an object at a revision one state is kept, however often it is shown.
+// Records the operations of Kubernetes API clients as they happen, and reduces objects to summaries. To bound memory, it keeps one state
+// per object and revision, however often that is seen.
 
 import type { ApiList, ApiObject } from '../../../kubernetes/object/index.js'
 import { crc32c } from '../../../runtime/std/index.js'
@@ -69,7 +68,7 @@ export class ApiRecorder implements ApiHistory {
     return watch
   }
 
-  /** Of an object as the API shows it. The same frozen object may be shown to many who watch it. */
+  /** Summarises an object from the API. Many watchers may receive the same frozen object. */
   stateOf(resource: string, object: ApiObject): ApiState {
     const known = this.#states.get(object)
     if (known !== undefined) return known
@@ -82,12 +81,12 @@ export class ApiRecorder implements ApiHistory {
     return list.items.map(item => this.stateOf(resource, item))
   }
 
-  /** Of a DELETED event: the last state, at the revision of the deletion. */
+  /** For a DELETED event: the last state, at the revision of the deletion. */
   deletedState(resource: string, object: ApiObject): ApiState {
     return stateOf(resource, object)
   }
 
-  /** Of an object as it is stored: without its resourceVersion. */
+  /** For a stored object, which has no resourceVersion. */
   storedState(resource: string, object: ApiObject, revision: number): ApiState {
     return this.stateOf(resource, { ...object, metadata: { ...object.metadata, resourceVersion: String(revision) } })
   }
@@ -121,8 +120,8 @@ function stateOf(resource: string, object: ApiObject): ApiState {
 }
 
 /**
- * What a change of which metadata.generation counts, as upstream's strategies say (PrepareForUpdate). Of Deployments it also counts
- * annotations, but not those that come with the status, where the controller keeps the revision. That a pod is bound it does not count.
+ * Digests the fields that metadata.generation tracks, following upstream's PrepareForUpdate strategies. Deployments also track annotations,
+ * except those written with the status, where the controller keeps the revision. Binding a pod does not count.
  */
 function desiredOf(resource: string, object: ApiObject): string {
   if (object.metadata.generation === undefined) return ''

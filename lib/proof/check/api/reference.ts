@@ -1,8 +1,6 @@
-// API reference: every version of every object that is known of: from the store's own history where it was read, otherwise from what
-// all clients were shown together, in the order of its resource versions.
-//
-// Where the store was not read, versions may be missing that nobody saw, so absence proves something only where these clients are the
-// only ones who could have deleted.
+// The reference holds every known version of every object, in resourceVersion order. It comes from the store's own history if that was
+// read, and otherwise from what all clients saw. In that case unseen versions may be missing, so an object's absence proves something only
+// if no one but these clients could have deleted it.
 
 import { addTo, firstPlace } from '../../../runtime/std/index.js'
 import { describeVersion } from './excerpt.js'
@@ -65,7 +63,7 @@ export class Reference {
     const version: Version = { key, revision, state: deleted ? undefined : state, seen: client }
     if (this.isComplete(key) && known.get(key)?.has(revision) !== true) {
       const guarantee = written ? apiGuarantees.noLostWrite : apiGuarantees.noInvention
-      wrong.add(guarantee, `${describeVersion(version)}; the store’s history has none of it`)
+      wrong.add(guarantee, `${describeVersion(version)}; it is not in the store’s history`)
     }
     note(known, version, wrong)
   }

@@ -1,4 +1,4 @@
-// API sights: what anybody had been told before each operation was asked for: the measure of consistent reads and of the order of writes.
+// Computes what any client had seen before each operation was sent. Consistent reads and write order are checked against this.
 
 import type { ApiHistory, ApiOperation } from './history.js'
 
@@ -11,11 +11,11 @@ export interface Sight {
 
 /** What had been seen when an operation was asked for. */
 export interface Known {
-  /** Of anything at all. */
+  /** The newest revision that any client saw. */
   readonly newest: Sight | undefined
-  /** Of anything, by the client that asks. */
+  /** The newest revision that the requesting client saw. */
   readonly own: Sight | undefined
-  /** Of the object in question. */
+  /** The newest revision seen of the requested object. */
   readonly ofKey: Sight | undefined
   /** The uid of the answer was known to be gone. */
   readonly gone: Sight | undefined

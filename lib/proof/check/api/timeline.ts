@@ -1,4 +1,4 @@
-// API timeline: an API history as items of a page: what was asked as bars, what a watch was told as points.
+// Converts an API history to timeline items: requests become bars, and watch events become points.
 
 import { timeOf } from '../excerpt.js'
 import type { Item } from '../page/timeline.js'

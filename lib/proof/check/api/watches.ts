@@ -1,5 +1,5 @@
-// API watches: that from what a client knew at a revision, by a list or at a bookmark, its watches told it all that followed: every
-// change of what it selects, once, in order, as ADDED, MODIFIED or DELETED by what it knew before; and that bookmarks were true.
+// Checks that, starting from a list or a bookmark, a client's watches delivered every later change that it selects: once, in order, and
+// with the right event type. It also checks that bookmarks were accurate.
 
 import { describeEvent, describeSession, describeState, describeVersion } from './excerpt.js'
 import { type ApiGuarantee, type ApiViolations, apiGuarantees } from './guarantee.js'
@@ -8,7 +8,7 @@ import { indexAfter, type Reference, type Version } from './reference.js'
 
 /** `isQuiet`: watches that are open have had the time to catch up. */
 export function checkApiWatches({ sessions }: ApiHistory, reference: Reference, isQuiet: boolean, wrong: ApiViolations): void {
-  const last = new Map<string, ApiWatchSession>() // Of each client.
+  const last = new Map<string, ApiWatchSession>() // By client.
   for (const session of sessions) last.set(session.client, session)
   for (const session of sessions) new SessionCheck(session, reference, wrong).run(isQuiet && last.get(session.client) === session)
 }
@@ -21,7 +21,7 @@ class SessionCheck {
   readonly #wrong: ApiViolations
   readonly #present = new Map<string, ApiState>()
   readonly #versions: readonly Version[]
-  #at = 0 // Of #versions: the first that is not accounted for.
+  #at = 0 // Index of the first entry of #versions that is not yet accounted for.
   #last: number
   #bookmarked: number
 
@@ -91,7 +91,7 @@ class SessionCheck {
       if (!version.key.startsWith(prefix)) continue
       const selected = version.state !== undefined && selects(selector, version.state)
       if (selected || this.#present.has(version.key))
-        return this.#tell(guarantee, `not told: ${describeVersion(version)}`, `before ${before}`)
+        return this.#tell(guarantee, `not delivered: ${describeVersion(version)}`, `before ${before}`)
     }
     return true
   }
@@ -112,7 +112,7 @@ class SessionCheck {
     const fits = type === 'ADDED' ? known === undefined : known !== undefined
     const right = fits && (wanted === undefined || wanted === type) && (type === 'DELETED' || selects(selector, state))
     if (!right || (type !== 'ADDED' && known?.uid !== state.uid)) {
-      const knew = known === undefined ? 'it knew of none' : `it knew ${describeState(known)}`
+      const knew = known === undefined ? 'the client had no such object' : `the client had ${describeState(known)}`
       return this.#tell(apiGuarantees.watchTypes, describeEvent(event), knew, ...(happened ? [describeVersion(happened)] : []))
     }
     if (type === 'DELETED') this.#present.delete(state.key)

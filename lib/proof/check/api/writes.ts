@@ -1,4 +1,4 @@
-// API writes: per-object optimistic concurrency: what an acknowledged write may have replaced, and why one may be refused.
+// Checks optimistic concurrency for each object: what an acknowledged write may have replaced, and when a write may be rejected.
 
 import { describeApiOperation, describeVersion } from './excerpt.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
@@ -49,7 +49,7 @@ function checkDeleted(operation: ApiOperation, uid: string, reference: Reference
   if (operation.outcome?.kind !== 'gone' || last === undefined) return
   if (sentRevision !== undefined && last.revision > sentRevision) wrong.add(apiGuarantees.optimistic, text(), describeVersion(last))
   if (reference.isComplete(key) && reference.after(key, last.revision) === undefined)
-    wrong.add(apiGuarantees.noLostWrite, text(), describeVersion(last), `it is not gone at ${returnedUs}`)
+    wrong.add(apiGuarantees.noLostWrite, text(), describeVersion(last), `it still exists at ${returnedUs}`)
 }
 
 /** 409: Conflict, or AlreadyExists. */

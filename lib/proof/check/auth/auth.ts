@@ -1,9 +1,9 @@
-// Auth: whether what clients of a store were allowed, refused and told is what its users and roles were when they asked.
+// Checks that the store allowed, rejected and answered each request according to the users and roles at that time.
 //
-// The states of users and roles follow from what was told of them (order.ts), and so does where among them an operation may have taken
-// effect (places.ts). It is wrong if it was right in none of those. What came of a change in doubt is taken as whatever makes the others right.
-// A token that a member does not know is no violation: members forget them when they start again. Nor is one whose user's rights a member
-// looked up too early, and that is told so (`auth revision old`).
+// order.ts derives the possible states from the responses, and places.ts finds in which of them an operation may have taken effect. An
+// operation is a violation only if it is wrong in all of those. A change with an unknown outcome counts as whatever explains the rest. An
+// unknown token is not a violation, because members forget tokens when they restart. Neither is `auth revision old`, which a member returns
+// if it looked up the permissions too early.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { type Guarantee, guarantees, type Violation, violation, violationsMax } from '../guarantee.js'
@@ -22,7 +22,7 @@ export interface AuthVerdict {
   readonly doubtsResolved: number
 }
 
-/** Of refusals about users and roles: what is so, or the request would not be refused. The others are of the moment, or of the member. */
+/** Error codes that claim something about users and roles, and so can be checked. Other errors depend on timing or on the member. */
 const reasons: readonly string[] = [
   'root user not found',
   'root role not granted',
@@ -184,7 +184,7 @@ class Judge {
     if (cause !== undefined) lines.push(describeAuthOperation(cause))
     const range = high === Number.POSITIVE_INFINITY ? 'on' : `to ${high >> 1}`
     lines.push(
-      `it took effect from auth revision ${Math.max(1, low >> 1)} ${range}${was === undefined ? ', which cannot be' : `: ${rightsOf(was, name)}`}`
+      `it took effect from auth revision ${Math.max(1, low >> 1)} ${range}${was === undefined ? ', which is impossible' : `: ${rightsOf(was, name)}`}`
     )
     return violation(guarantee, lines.join('\n'))
   }

@@ -1,4 +1,4 @@
-// Auth excerpt: operations of those who have users, roles and tokens, as short lines of text.
+// Formats auth operations as short lines for violation reports.
 
 import { cameOf, timeOf } from '../excerpt.js'
 import type { AuthCaller, AuthOperation } from './history.js'

@@ -1,4 +1,4 @@
-// Auth history: what clients asked of a store whose users may do this and not that, in whose name, and what came of it.
+// An auth history records the requests to a store with access control, who sent each one, and its outcome.
 
 import type { Outcome } from '../../../runtime/actor/index.js'
 import type { StoreAuthChange, StoreAuthQuery, StorePermission } from '../../../store/storage/index.js'
@@ -6,7 +6,7 @@ import type { StoreAuthChange, StoreAuthQuery, StorePermission } from '../../../
 /** Neither a user nor a login: somebody who shows nothing. A user alone: by a certificate. With a login: by the token that it gave. */
 export interface AuthCaller {
   readonly user?: string | undefined
-  /** Of the operation that logged in. */
+  /** The id of the login operation. */
   readonly login?: number | undefined
 }
 
@@ -30,7 +30,7 @@ export interface AuthNeed {
 
 /** An answer about users and roles: at which auth revision, whether auth was on, and what was asked for. */
 export interface AuthTold {
-  readonly revision: number // Of the keys.
+  readonly revision: number // The revision of the keys.
   readonly authRevision: number
   readonly isEnabled: boolean
   readonly users?: readonly string[] | undefined
@@ -55,7 +55,7 @@ export type AuthOperation = AuthAsked &
         readonly password: string
         outcome: Outcome<object> | undefined
       }
-    /** Of keys: a transaction, a linearizable read, a serializable one. */
+    /** Key operations: a transaction, a linearizable read or a serializable read. */
     | {
         readonly kind: 'write' | 'read' | 'staleRead'
         readonly needs: readonly AuthNeed[]

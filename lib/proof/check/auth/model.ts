@@ -1,6 +1,4 @@
-// Auth model: users and roles as a slow and obvious state, and what each change makes of it: the measure of what a store tells.
-//
-// States are never changed: a change gives another one.
+// A simple, slow model of users and roles, against which the store's responses are checked. Its states are immutable.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { StoreAuthChange, StorePermission } from '../../../store/storage/index.js'

@@ -1,8 +1,8 @@
-// Auth order: the states that users and roles may have had, one after the other, by what clients were told of them.
+// Derives the possible sequences of auth states from the responses that clients received.
 //
-// Every answer about users and roles says at which auth revision it is true, and whether auth was on: that is its place. Each change makes the
-// revision grow by one, but for turning auth on, which happens within one. So an acknowledged change has its place, and only a revision that no
-// answer claims needs a search: one of the changes whose answer was lost made it. All that may have are followed; what was told later leaves few.
+// Every response about users and roles carries an auth revision and whether auth was on, which together give its place in the order. Each
+// change increases the revision by one, except enabling auth. So only a revision that no response claims needs a search among the changes
+// whose response was lost. All candidates are followed, and later responses usually leave few.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { AuthChangeOperation, AuthHistory, AuthOperation, AuthQueryOperation } from './history.js'
@@ -55,7 +55,7 @@ export class AuthOrder {
   readonly #partial: boolean
   readonly #doubts: readonly AuthChangeOperation[]
   readonly #told = new Map<AuthPlace, KnownOperation[]>()
-  readonly #sameBefore: readonly number[] // Of a doubt, the one before it that asks for the same; -1: none.
+  readonly #sameBefore: readonly number[] // For each change in doubt, the previous identical one, or -1.
   readonly #returnedBy = new Map<AuthPlace, number>() // When somebody first knew that it had been reached.
   #nodes = 0
 
@@ -92,7 +92,7 @@ export class AuthOrder {
     const off = revision * 2
     const [on, offBefore, onBefore] = [off + 1, off - 2, off - 1]
     const owners = [off, on].flatMap(place => (this.#told.get(place) ?? []).filter(one => one.kind === 'change' && isAlwaysEffective(one)))
-    if (owners.length > 1) return this.#contradict('authRevision', owners[1], `auth revision ${revision} is of two changes`)
+    if (owners.length > 1) return this.#contradict('authRevision', owners[1], `auth revision ${revision} belongs to two changes`)
     const stayedOff = this.#told.has(onBefore) ? [] : (this.layers.get(offBefore) ?? [])
     const wereOn = this.layers.get(onBefore) ?? []
     const intoOff = [...this.#moved(stayedOff, off, owners, false), ...this.#moved(wereOn, off, owners, true)]
@@ -101,7 +101,7 @@ export class AuthOrder {
     if (this.contradiction === undefined && this.#sizeOf(off) + this.#sizeOf(on) === 0)
       this.#tellGap(revision, owners[0], [...stayedOff, ...wereOn])
     if (this.#nodes > authNodesMax)
-      this.unknown = `the changes in doubt up to auth revision ${revision} give more than ${authNodesMax} histories`
+      this.unknown = `the changes in doubt up to auth revision ${revision} allow more than ${authNodesMax} histories`
   }
 
   #sizeOf(place: AuthPlace): number {
@@ -168,7 +168,7 @@ export class AuthOrder {
         this.#contradict(
           'authTrue',
           told,
-          `that was so: ${left
+          `the actual state was: ${left
             .slice(0, 3)
             .map(one => authStateText(one.state))
             .join(' or ')}`
@@ -188,11 +188,11 @@ export class AuthOrder {
   #tellGap(revision: number, owner: KnownOperation | undefined, nodes: readonly AuthNode[]): void {
     if (owner !== undefined && owner.kind === 'change') {
       const refusals = new Set(nodes.map(({ state }) => changed(state, owner.change)).filter(one => typeof one === 'string'))
-      const why = refusals.size > 0 ? `it should have been refused: ${[...refusals].join(' or ')}` : 'auth was turned on or off before it'
+      const why = refusals.size > 0 ? `it should have been rejected: ${[...refusals].join(' or ')}` : 'auth was turned on or off before it'
       return this.#contradict('authTrue', owner, why)
     }
     const by = this.known.find(one => placeOf(one) >= revision * 2)
-    this.#contradict('authRevision', by, `nobody made the change of auth revision ${revision}`)
+    this.#contradict('authRevision', by, `no request explains auth revision ${revision}`)
   }
 
   #contradict(promise: AuthContradiction['promise'], by: AuthOperation | undefined, what: string): void {

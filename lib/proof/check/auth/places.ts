@@ -1,5 +1,5 @@
-// Auth places: where in the order of changes of users and roles an operation may have taken effect: not before what was told before it
-// was asked, not after what was asked once it had returned, and by the store's revision beside changes that tell theirs.
+// Bounds where an operation may have taken effect in the order of auth changes: after everything that returned before it was sent, before
+// everything sent after it returned, and consistently with the store revisions that the changes report.
 
 import { firstPlace } from '../../../runtime/std/index.js'
 import type { AuthOperation } from './history.js'
@@ -81,7 +81,7 @@ function highest(placed: readonly Placed[], sign: 1 | -1 = 1): Placed[] {
   })
 }
 
-/** Of those in order of time, the number of those before that. */
+/** Counts the entries before that time. `placed` is sorted by time. */
 const firstAt = (placed: readonly Placed[], us: number): number => firstPlace(placed.length, at => (placed[at] as Placed).us >= us)
 
 /** The first that was asked after that. */

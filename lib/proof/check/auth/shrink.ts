@@ -1,7 +1,6 @@
-// Auth shrink: the smallest part of a history about users and roles that still breaks the same promise.
-//
-// Who is named by a violation matters, with what it is a user of: changes of other users and roles are left out, and the history is `partial`. Changes
-// that remain all stay, since without one of them what it explained would look wrong; whatever only asks can go.
+// Shrinks an auth history to a small part that still violates the same guarantee. Changes to users and roles that the violation does not
+// involve are dropped, which makes the history `partial`. All other changes stay, because the responses that they explain would otherwise
+// look wrong. Any query may be dropped.
 
 import { smallest } from '../shrink.js'
 import { checkAuth } from './auth.js'

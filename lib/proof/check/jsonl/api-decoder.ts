@@ -1,4 +1,4 @@
-// API JSON lines, read: a history of the Kubernetes API from its lines, one at a time.
+// Decodes a history of the Kubernetes API from JSON lines, one line at a time.
 
 import type {
   ApiChange,
@@ -69,17 +69,17 @@ export class ApiHistoryDecoder {
 
   #operation(line: Fields, verb: ApiVerb): void {
     const id = line.number('id')
-    if (this.#operations.has(id)) line.refuse('id', 'a number of its own for each operation')
+    if (this.#operations.has(id)) line.refuse('id', 'a unique number for each operation')
     const firstPage = line.optionalNumber('firstPage')
     if (firstPage !== undefined && this.#operations.get(firstPage)?.verb !== 'list')
-      line.refuse('firstPage', 'the number of a list in a line before')
+      line.refuse('firstPage', 'the id of a list on an earlier line')
     const invokedUs = line.number('from')
     const isOpen = line.raw('until') == null
     const returnedUs = isOpen ? Number.POSITIVE_INFINITY : line.number('until')
     if (returnedUs < invokedUs) line.refuse('until', `a time that is not before ${invokedUs}, or null`)
     const outcome = outcomeOf(line, verb)
     if (isOpen && outcome !== undefined && (outcome.kind !== 'failed' || outcome.definite))
-      line.refuse('until', 'a time, of what was answered')
+      line.refuse('until', 'a time, because the operation returned')
     this.#operations.set(id, {
       id,
       client: line.string('client'),
@@ -102,7 +102,7 @@ export class ApiHistoryDecoder {
 
   #session(line: Fields): void {
     const id = line.number('id')
-    if (this.#sessions.has(id)) line.refuse('id', 'a number of its own for each session')
+    if (this.#sessions.has(id)) line.refuse('id', 'a unique number for each session')
     const known = line.has('known') ? line.list('known', stateOf) : []
     const [client, prefix] = [line.string('client'), line.string('prefix')]
     this.#sessions.set(id, { client, prefix, selector: selectorOf(line), known, revision: line.number('revision'), watches: [] })
@@ -110,9 +110,9 @@ export class ApiHistoryDecoder {
 
   #opened(line: Fields): void {
     const id = line.number('id')
-    if (this.#watches.has(id)) line.refuse('id', 'a number of its own for each watch')
+    if (this.#watches.has(id)) line.refuse('id', 'a unique number for each watch')
     const session = this.#sessions.get(line.number('session'))
-    if (session === undefined) return line.refuse('session', 'the number of a session in a line before')
+    if (session === undefined) return line.refuse('session', 'the id of a session on an earlier line')
     const watch: ApiWatch = { from: line.number('revision'), openedUs: line.number('from'), events: [], ended: undefined }
     session.watches.push(watch)
     this.#watches.set(id, watch)
@@ -120,13 +120,13 @@ export class ApiHistoryDecoder {
 
   #watch(line: Fields): ApiWatch {
     const watch = this.#watches.get(line.number('id'))
-    if (watch === undefined) return line.refuse('id', 'the number of a watch that was opened in a line before')
-    if (watch.ended !== undefined) line.refuse('id', 'the number of a watch that has not ended')
+    if (watch === undefined) return line.refuse('id', 'the id of a watch opened on an earlier line')
+    if (watch.ended !== undefined) line.refuse('id', 'the id of a watch that has not ended')
     return watch
   }
 
   #change(line: Fields): void {
-    if (this.#stored === undefined) line.refuse('op', 'something else: the header says of no resource that the store was read (stored)')
+    if (this.#stored === undefined) line.refuse('op', 'another op, because the header has no "stored" field')
     const state = line.has('state') ? stateOf(line.fields('state')) : undefined
     this.#changes.push({ key: line.string('key'), revision: line.number('revision'), state })
   }

@@ -1,5 +1,5 @@
-// API JSON lines: a history of the Kubernetes API as text, one line a record: the header, then operations in the order they were
-// asked for, what each client watched, and what the store did where that was read. The whole of it is in docs/reference/checking.md.
+// Encodes a history of the Kubernetes API as JSON lines: the header, the operations in request order, each client's watches, and the
+// store's changes if they were read. docs/reference/checking.md describes the format.
 
 import type { ApiEvent, ApiHistory, ApiOperation, ApiOutcome, ApiState, ApiWatch } from '../api/history.js'
 import { type HistoryHeader, historyFormat, historyVersion } from './jsonl.js'

@@ -1,4 +1,4 @@
-// JSON lines of auth: what clients asked in whose name, and were told, written and read. The whole of it is in docs/reference/checking.md.
+// Encodes and decodes auth histories as JSON lines. docs/reference/checking.md describes the format.
 
 import type { StoreAuthChange, StoreAuthQuery, StorePermission } from '../../../store/storage/index.js'
 import type { AuthCaller, AuthDone, AuthHistory, AuthNeed, AuthOperation, AuthTold } from '../auth/history.js'

@@ -1,5 +1,4 @@
-// JSON lines, read: a history from its lines, one at a time. A line that is not as jsonl.ts says is refused with its number, and
-// nothing is read after it.
+// Decodes a history from JSON lines, one line at a time. It stops at the first invalid line and reports its number.
 
 import type { ApiHistory } from '../api/history.js'
 import type { AuthHistory } from '../auth/history.js'
@@ -48,8 +47,8 @@ export class HistoryDecoder {
     this.#lines++
     if (text.trim() === '') return undefined
     try {
-      if (text.length > historyLineCharactersMax) throw new BadField(`a line has ${historyLineCharactersMax} characters at most`)
-      if (this.#lines > historyLinesMax) throw new BadField(`a history has ${historyLinesMax} lines at most`)
+      if (text.length > historyLineCharactersMax) throw new BadField(`a line can have at most ${historyLineCharactersMax} characters`)
+      if (this.#lines > historyLinesMax) throw new BadField(`a history can have at most ${historyLinesMax} lines`)
       const line = new Fields(parsed(text))
       if (this.#kind === undefined) this.#readHeader(line)
       else if (this.#api !== undefined) this.#api.take(line)
@@ -67,7 +66,7 @@ export class HistoryDecoder {
   /** After the last line. A string says what is missing. */
   finish(): Decoded | string {
     const header = this.#header
-    if (this.#kind === undefined) return `there is no header: line 1 is to be {"format":"${historyFormat}","version":${historyVersion},...}`
+    if (this.#kind === undefined) return `there is no header: line 1 must be {"format":"${historyFormat}","version":${historyVersion},...}`
     if (this.#api !== undefined) return { kind: 'api', header, history: this.#api.finish() }
     if (this.#leases !== undefined) return { kind: 'lease', header, history: this.#leases.finish() }
     if (this.#auth !== undefined) return { kind: 'auth', header, history: this.#auth.finish() }
@@ -125,7 +124,7 @@ export class HistoryDecoder {
 
   #opened(line: Fields): void {
     const id = line.number('id')
-    if (this.#watches.has(id)) line.refuse('id', 'a number of its own for each watch')
+    if (this.#watches.has(id)) line.refuse('id', 'a unique number for each watch')
     const to = this.#word(line.optionalString('to') ?? '')
     const client = this.#word(line.string('client'))
     const request = watchOf(line.fields('watch'))
@@ -134,8 +133,8 @@ export class HistoryDecoder {
 
   #watch(line: Fields): OpenWatch {
     const watch = this.#watches.get(line.number('id'))
-    if (watch === undefined) return line.refuse('id', 'the number of a watch that was opened in a line before')
-    if (watch.ended !== undefined) line.refuse('id', 'the number of a watch that has not ended')
+    if (watch === undefined) return line.refuse('id', 'the id of a watch opened on an earlier line')
+    if (watch.ended !== undefined) line.refuse('id', 'the id of a watch that has not ended')
     return watch
   }
 
@@ -167,9 +166,8 @@ export class HistoryDecoder {
     const times = timesOf(line)
     const never = times.returnedUs === Number.POSITIVE_INFINITY
     const outcome = line.has('outcome') ? line.oneOf('outcome', ['ok', 'differed', 'failed', 'unknown']) : never ? 'unknown' : 'ok'
-    if (outcome === 'differed' && kind !== 'cas')
-      line.refuse('outcome', 'ok, failed or unknown: only a cas can find that something differs')
-    if (never && outcome === 'ok') line.refuse('until', 'a time, of what was done')
+    if (outcome === 'differed' && kind !== 'cas') line.refuse('outcome', 'ok, failed or unknown: only a cas can have the outcome differed')
+    if (never && outcome === 'ok') line.refuse('until', 'a time, because the operation succeeded')
     const value = registerValueOf(line, 'value', kind === 'read' && outcome !== 'ok' ? null : undefined)
     const expected = kind === 'cas' ? registerValueOf(line, 'expected', undefined) : null
     // What is in doubt may happen at any time to come, whenever its client gave up.
@@ -191,7 +189,7 @@ function parsed(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
-    throw new BadField('is no JSON')
+    throw new BadField('invalid JSON')
   }
 }
 

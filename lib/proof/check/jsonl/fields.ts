@@ -1,4 +1,4 @@
-// JSON fields: what a line of a history holds, read strictly. What is not as it should be is refused with the path to it.
+// Reads the fields of one line of a history strictly. An invalid field is rejected with its path.
 
 /** Thrown, and caught where a line is taken: the text is for whoever wrote the line. */
 export class BadField extends Error {}
@@ -9,7 +9,7 @@ export class Fields {
 
   constructor(of: unknown, path = '') {
     if (typeof of !== 'object' || of === null || Array.isArray(of))
-      throw new BadField(`${path === '' ? 'the line' : path}: wants an object`)
+      throw new BadField(`${path === '' ? 'the line' : path}: expected an object`)
     this.#of = of as Readonly<Record<string, unknown>>
     this.#path = path
   }
@@ -34,7 +34,7 @@ export class Fields {
   /** A whole number that is not negative. */
   number(name: string): number {
     const value = this.#of[name]
-    return Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : this.refuse(name, 'a whole number from 0 on')
+    return Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : this.refuse(name, 'a non-negative integer')
   }
 
   optionalNumber(name: string): number | undefined {
@@ -81,7 +81,7 @@ export class Fields {
   }
 
   refuse(name: string, wanted: string): never {
-    throw new BadField(`${this.pathTo(name)}: wants ${wanted}${this.has(name) ? `, has ${brief(this.#of[name])}` : ''}`)
+    throw new BadField(`${this.pathTo(name)}: expected ${wanted}${this.has(name) ? `, got ${brief(this.#of[name])}` : ''}`)
   }
 }
 

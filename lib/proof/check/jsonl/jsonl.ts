@@ -1,7 +1,7 @@
-// JSON lines: a history as text, one line a record, so that it can be written as it happens and read as a stream.
+// Encodes a history as JSON lines, so that it can be written as it happens and read as a stream (docs/reference/checking.md).
 //
-// Line 1 is the header, then one line for each operation, each opening of a watch, each batch it was sent and its end. Times are
-// microseconds of one clock. A value that is UTF-8 is a string; any other is `{"base64": "..."}`. The whole of it is in docs/reference/checking.md.
+// Line 1 is the header. Each operation, watch opening, watch batch and watch end then has one line. Times are microseconds on a single
+// clock. A UTF-8 value is a string, and any other value is `{"base64": "..."}`.
 
 import type { Outcome } from '../../../runtime/actor/index.js'
 import { encodeBase64 } from '../../../runtime/std/index.js'

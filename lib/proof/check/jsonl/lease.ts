@@ -1,4 +1,4 @@
-// JSON lines of leases: what clients asked of leases and were told, written and read. The whole of it is in docs/reference/checking.md.
+// Encodes and decodes lease histories as JSON lines. docs/reference/checking.md describes the format.
 
 import type { LeaseClocks, LeaseHistory, LeaseLook, LeaseOperation } from '../lease/lease.js'
 import type { Fields } from './fields.js'
@@ -6,7 +6,7 @@ import { type HistoryHeader, historyFormat, historyVersion, outcomeData, untilOf
 import { outcomeOf, timesOf } from './outcome.js'
 
 const perMillion = 1_000_000
-const noLease = -1 // Of what is left of one that is not there; in a line it is left out.
+const noLease = -1 // The remaining TTL of a missing lease. Lines omit it.
 
 /** The lines of a history, without line ends. */
 export function* encodeLeaseHistory({ operations, clocks, steadyUs }: LeaseHistory, header: HistoryHeader = {}): Generator<string> {

@@ -1,4 +1,4 @@
-// JSON outcome: of a line of a history when it was asked and when it returned, and what came of it, read strictly.
+// Reads the times and the outcome of an operation from one line of a history.
 
 import type { Failure, Outcome } from '../../../runtime/actor/index.js'
 import type { Fields } from './fields.js'
@@ -12,7 +12,7 @@ export function timesOf(line: Fields): { invokedUs: number; returnedUs: number }
 
 export function outcomeOf<V>(line: Fields, read: (answer: Fields) => V): Outcome<V> | undefined {
   if (line.has('answer')) {
-    if (line.raw('until') == null) line.refuse('until', 'a time, of what was answered')
+    if (line.raw('until') == null) line.refuse('until', 'a time, because the operation returned')
     return { ok: true, value: read(line.fields('answer')) }
   }
   return line.has('failure') ? { ok: false, error: failureOf(line.fields('failure')) } : undefined

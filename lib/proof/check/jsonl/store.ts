@@ -1,4 +1,4 @@
-// JSON lines, the part of a store: what was asked of it and what it answered, from JSON.
+// Decodes store requests and responses from the lines of a history.
 
 import { decodeBase64 } from '../../../runtime/std/index.js'
 import type {

@@ -1,13 +1,13 @@
-// Laws: promises as functions of a moment, and which of them a history of moments breaks. An operator's author writes such laws; `standing` has
-// those that hold in every cluster.
+// Laws are invariants written as functions of the cluster's state at one revision. This file finds the laws that a history violates.
+// Operator authors write their own, and standing.ts has those that hold in every cluster.
 
 import type { ApiObject } from '../../../kubernetes/object/index.js'
 import { Moment, type StoredChange } from './moment.js'
 
-/** Says what is wrong at that moment, or nothing. */
+/** An invariant. It returns a description of what is wrong at that moment, or a falsy value if it holds. */
 export type Law<O extends ApiObject = ApiObject> = (now: Moment<O>) => string | false | undefined
 
-/** By the promise that each of them is. */
+/** Invariants by name. */
 export type Laws<O extends ApiObject = ApiObject> = Readonly<Record<string, Law<O>>>
 
 export interface Broken {
@@ -15,7 +15,7 @@ export interface Broken {
   readonly excerpt: string
 }
 
-/** Everything from one moment on, one revision after the other. */
+/** Replays the cluster's changes revision by revision, and checks the invariants after each. */
 export class Past<O extends ApiObject = ApiObject> {
   readonly now = new Moment<O>()
   readonly #always: Laws<O>
@@ -25,19 +25,19 @@ export class Past<O extends ApiObject = ApiObject> {
     this.#always = always
   }
 
-  /** The first time at which each law was broken. */
+  /** The first violation of each invariant. */
   get broken(): readonly Broken[] {
     return [...this.#broken.values()]
   }
 
-  /** What there was to begin with. */
+  /** Sets the initial state. */
   begin(changes: readonly StoredChange<O>[], revision: number): void {
     for (const change of changes) this.now.take(change)
     this.now.revision = revision
-    this.#judge('to begin with')
+    this.#judge('at the start')
   }
 
-  /** In their order, all up to a revision. What one transaction wrote, of one revision, is one step. */
+  /** Applies changes in order, up to a revision. Changes with the same revision are one transaction, and are checked together. */
   take(changes: readonly StoredChange<O>[], revision: number): void {
     let texts: string[] = []
     changes.forEach((change, at) => {

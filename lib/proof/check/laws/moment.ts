@@ -1,18 +1,16 @@
-// Moment: all objects of a cluster as its store had them at one revision.
-//
-// They are as they are stored: those of a kind with several versions in its storage version.
+// A moment is the set of all objects in a cluster's store at one revision. Objects are in their storage version.
 
 import type { ApiObject } from '../../../kubernetes/object/index.js'
 
 export interface StoredChange<O extends ApiObject = ApiObject> {
   readonly revision: number
-  /** Where it is stored. */
+  /** The key in the store. */
   readonly key: string
-  /** Undefined: it is deleted. */
+  /** Undefined if the object was deleted. */
   readonly object: O | undefined
 }
 
-/** Which object: what names it. Without a namespace it is in `default`, or its kind has none. */
+/** Identifies an object. For namespaced kinds, the namespace defaults to `default`. */
 export interface Named {
   readonly apiVersion: string
   readonly kind: string
@@ -26,7 +24,7 @@ export class Moment<O extends ApiObject = ApiObject> {
   readonly #kinds = new Map<string, Map<string, O>>()
   readonly #uids = new Map<string, O>()
 
-  /** Those of a kind, in any of its versions; of all namespaces, or of one. */
+  /** Lists the objects of a kind, whatever their version, in one namespace or in all. */
   list(apiVersion: string, kind: string, namespace?: string): O[] {
     const all = [...(this.#kinds.get(nameOfKind(apiVersion, kind))?.values() ?? [])]
     return namespace === undefined ? all : all.filter(({ metadata }) => metadata.namespace === namespace)
@@ -38,7 +36,7 @@ export class Moment<O extends ApiObject = ApiObject> {
     return this.list(apiVersion, kind).find(object => isIt(object.metadata))
   }
 
-  /** As an owner reference names it. */
+  /** Finds an object by uid, as an owner reference does. */
   ofUid(uid: string): O | undefined {
     return this.#uids.get(uid)
   }
@@ -47,7 +45,7 @@ export class Moment<O extends ApiObject = ApiObject> {
     return this.#objects.values()
   }
 
-  /** Goes on to the next one. What was at that key before. */
+  /** Applies a change, and returns the object that was at that key before. */
   take({ revision, key, object }: StoredChange<O>): O | undefined {
     const before = this.#objects.get(key)
     this.revision = revision

@@ -1,5 +1,5 @@
-// Standing laws: what every cluster comes to once nothing fails and nobody asks for more, whatever is in it. Pods may fail and images be missing:
-// it is enough that whoever answers for an object has done its part.
+// The invariants that every cluster eventually satisfies once faults and requests stop. Pods may still fail and images may be missing: it
+// is enough that the controller responsible for each object has done its work.
 
 import type { ApiObject, OwnerReference } from '../../../kubernetes/object/index.js'
 import { type Laws, textOfObject } from './laws.js'
@@ -8,26 +8,26 @@ import type { Moment } from './moment.js'
 const linesMax = 20
 
 export const standing: Laws = {
-  'what is being deleted goes': now =>
+  'objects that are being deleted disappear': now =>
     each(now, object => {
       const { deletionTimestamp, finalizers = [] } = object.metadata
       if (deletionTimestamp === undefined) return undefined
       // A namespace has a finalizer of its own, and waits for what is in it.
-      return `${textOfObject(object)} is still there${finalizers.length === 0 ? '' : `: it waits for ${finalizers.join(', ')}`}`
+      return `${textOfObject(object)} still exists${finalizers.length === 0 ? '' : `: it waits for ${finalizers.join(', ')}`}`
     }),
-  'what has lost all its owners goes': now =>
+  'objects whose owners are all gone are deleted': now =>
     each(now, object => {
       const { ownerReferences: owners = [], deletionTimestamp, namespace } = object.metadata
       if (owners.length === 0 || deletionTimestamp !== undefined || owners.some(owner => isThere(now, owner, namespace))) return undefined
-      return `${textOfObject(object)} is still there without ${owners.map(({ kind, name }) => `${kind} ${name}`).join(' and ')}`
+      return `${textOfObject(object)} still exists without ${owners.map(({ kind, name }) => `${kind} ${name}`).join(' and ')}`
     }),
-  'what was asked of a controller has been seen by it': now =>
+  'controllers observe the latest generation of each object': now =>
     each(now, object => {
       const { status } = object as { status?: { observedGeneration?: unknown } }
       const { generation } = object.metadata
       const seen = status?.observedGeneration
       if (typeof seen !== 'number' || generation === undefined || seen >= generation) return undefined
-      return `${textOfObject(object)} is of generation ${generation}, and its status of ${seen}`
+      return `${textOfObject(object)} has generation ${generation}, but observedGeneration ${seen}`
     })
 }
 

@@ -1,4 +1,4 @@
-// Stored history: what a store says became of its objects, for the checkers of the API's promises; and whether what a client was shown is that.
+// Collects the store's changes to objects for the API checkers, and checks what a client saw against them.
 
 import { names } from '../../../kubernetes/names/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
@@ -58,7 +58,7 @@ export class StoredHistory {
       this.#states.set(key, state)
       this.#changes.push({ key: state.key, revision, state })
     }
-    // Of what is dropped the next version is the first that is known.
+    // After trimming, an object's next version becomes its first known one.
     if (this.#changes.length > changesMax) this.#changes.splice(0, this.#changes.length - changesMax)
   }
 

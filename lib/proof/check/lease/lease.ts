@@ -1,9 +1,8 @@
-// Leases: whether what clients were told of leases is what a store promises of them.
+// Checks the responses about leases against the store's guarantees.
 //
-// A lease's number is granted once, and a key is attached once, to one lease, and neither overwritten nor deleted; so every answer says
-// of one instant that a lease was there, or that it was gone, and no order has to be searched. What came of an operation in doubt is
-// taken as whatever makes the others right.
-// The store measures time by its leader's clock: `clocks` says by how much that may have gone faster than the history's.
+// Each lease id is granted once, and each key is attached once and never overwritten or deleted. So every response shows whether a lease
+// existed at some instant, and no search is needed. An operation with an unknown outcome counts as whatever explains the rest. The store
+// uses its leader's clock, and `clocks` bounds how much faster that may have run than the history's clock.
 
 import type { Outcome } from '../../../runtime/actor/index.js'
 import { addTo } from '../../../runtime/std/index.js'
@@ -13,7 +12,7 @@ import { type Guarantee, guarantees, type Violation, violation, violationsMax } 
 interface LeaseAsked {
   readonly client: string
   readonly to: string
-  /** Of the lease. */
+  /** The lease id. */
   readonly id: number
   readonly invokedUs: number
   /** Infinity: in doubt, or never answered. */
@@ -40,7 +39,7 @@ export interface LeaseLook {
 }
 
 export interface LeaseClocks {
-  /** Of a member's clock to the history's, at most. */
+  /** The highest ratio of a member's clock rate to that of the history's clock. */
   readonly rateMax: number
   /** Times at which a member's clock leapt forward. */
   readonly jumps: readonly { readonly atUs: number; readonly byUs: number }[]
@@ -194,7 +193,7 @@ function checkLife({ promised, gone, revokes }: Told, clocks: LeaseClocks): Viol
       if (fromUs > end.returnedUs) continue // It came back: a matter of its own.
       const passedUs = advanceOf(clocks, fromUs, end.returnedUs)
       if (passedUs + grainUs >= forUs) continue
-      const what = `promised for ${timeOf(forUs)}, and gone ${timeOf(Math.round(passedUs))} later at most`
+      const what = `guaranteed for ${timeOf(forUs)}, but gone within ${timeOf(Math.round(passedUs))}`
       return [violation(guarantee, `${describeLeaseOperation(by)}\n${describeLeaseOperation(end)}\n${what}`)]
     }
   }
@@ -212,7 +211,7 @@ function checkGone({ alive, gone }: Told): Violation[] {
   return [violation(guarantee, `${describeLeaseOperation(first)}\n${describeLeaseOperation(again)}`)]
 }
 
-/** Of the keys attached before a read, it has all or none. */
+/** A read must return all or none of the keys that were attached before it. */
 function checkKeys({ reads, attached }: Told): Violation[] {
   for (const read of reads) {
     if (read.outcome?.ok !== true || read.outcome.value.keys.length === 0) continue
@@ -230,7 +229,7 @@ function checkLooks({ looks, attached, asked }: Told): Violation[] {
     const { remainingTtlSeconds, grantedTtlSeconds, keys } = look.outcome.value
     const say = (guarantee: Guarantee, what: string): Violation[] => [violation(guarantee, `${describeLeaseOperation(look)}\n${what}`)]
     if (remainingTtlSeconds < 0) continue
-    if (remainingTtlSeconds > grantedTtlSeconds) return say(guarantees.leaseTimeTrue, 'more is left than was granted')
+    if (remainingTtlSeconds > grantedTtlSeconds) return say(guarantees.leaseTimeTrue, 'the remaining TTL exceeds the granted TTL')
     const missing = attached.find(({ key, returnedUs }) => returnedUs < look.invokedUs && !keys.includes(key))
     if (missing !== undefined) return say(guarantees.leaseKeysTrue, describeLeaseOperation(missing))
     const invented = keys.find(key => !asked.has(key))
@@ -244,7 +243,7 @@ function checkEnd({ alive, renewedUs, ttlUs }: Told, steadyUs: number | undefine
   const endUs = Math.max(steadyUs, renewedUs) + ttlUs + leaseEndsWithinUs
   const late = alive.find(({ invokedUs, kind }) => invokedUs > endUs && kind !== 'keepAlive' && kind !== 'grant')
   if (late === undefined) return []
-  const what = `nobody renewed it after ${timeOf(renewedUs)}; one leader led from ${timeOf(steadyUs)} on`
+  const what = `nobody renewed it after ${timeOf(renewedUs)}; the leader was stable from ${timeOf(steadyUs)}`
   return [violation(guarantees.leaseEnds, `${describeLeaseOperation(late)}\n${what}`)]
 }
 

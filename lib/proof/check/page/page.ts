@@ -1,6 +1,6 @@
-// Page: a violation as one HTML page, for a person: which promise was broken, by what, and the history around it as a timeline.
+// Renders violations as one HTML page: the violated guarantees, their evidence, and a timeline of the surrounding history.
 //
-// Guarantee: the page needs nothing but itself, no script, and no text of a history is ever taken for markup.
+// Guarantee: the page is self-contained, has no scripts, and escapes all text from the history.
 
 import { printable } from '../../../runtime/std/index.js'
 import { timeOf } from '../excerpt.js'
@@ -66,9 +66,9 @@ function subjectOf(history: AnyHistory): string {
 }
 
 const legend = [
-  ['ok', 'answered'],
-  ['refused', 'refused: it took no effect'],
-  ['doubt', 'in doubt: it may take effect at any time from here on'],
+  ['ok', 'succeeded'],
+  ['refused', 'rejected: it had no effect'],
+  ['doubt', 'in doubt: it may take effect at any later time'],
   ['seen', 'sent to a watch'],
   ['marked', 'named by a violation']
 ]
@@ -79,16 +79,16 @@ const legend = [
 function linkToMarked({ lanes }: Timeline): string {
   const marked = lanes.flatMap(({ bars }) => bars).filter(({ isMarked }) => isMarked)
   const last = marked.sort((a, b) => b.fromUs - a.fromUs)[0]
-  return last === undefined ? '' : `<a href="#b${last.id}">to the last of these</a>`
+  return last === undefined ? '' : `<a href="#b${last.id}">jump to the last one</a>`
 }
 
 function verdictOf(violations: readonly AnyViolation[], unknown: string | undefined): string {
   if (violations.length > 0) return `${violations.length} violation${violations.length === 1 ? '' : 's'}.`
-  return unknown === undefined ? 'No violation.' : 'Not decided: this is no pass.'
+  return unknown === undefined ? 'No violation.' : 'Undecided: this is not a pass.'
 }
 
 const shownOf = ({ shown, total }: Timeline, what: string): string =>
-  shown === total ? `The history of ${what}, ${total} items.` : `Of the history of ${what} the ${shown} items nearest to it, of ${total}.`
+  shown === total ? `The history of ${what}, ${total} items.` : `The history of ${what}: the nearest ${shown} of ${total} items.`
 
 const violationHtml = ({ guarantee, excerpt }: AnyViolation): string =>
   `<section class="violation"><h2>${escaped(guarantee)}</h2><pre>${escaped(excerpt)}</pre></section>`

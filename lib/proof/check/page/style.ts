@@ -1,4 +1,4 @@
-// Page style: how the page of a violation looks, by day and by night.
+// The style sheet of the violation page, with light and dark themes.
 
 export const pageStyle = `
 :root { --back: #fff; --text: #1b1f24; --faint: #667; --line: #d5d9de; --ok: #cfe3fb; --refused: #e4e6e9; --doubt: #fdebc0; --seen: #d6f0d8;

@@ -1,7 +1,6 @@
-// Timeline: a history laid out for a page: a lane for each client and each watch, what was asked as bars from invocation to return.
-//
-// Times are drawn by their order and not by their length: what matters is what came before what, and a nanosecond must stay visible.
-// Of a huge history it holds what is nearest to the operations that a violation names.
+// Lays out a history as a timeline, with a lane for each client and watch, and a bar from each invocation to its return. Times are spaced
+// by order rather than duration, because order is what matters and a nanosecond must stay visible. For a huge history, only the items
+// nearest to the violation are kept.
 
 import type { ApiHistory } from '../api/history.js'
 import { apiItems } from '../api/timeline.js'
@@ -13,7 +12,6 @@ import type { RegisterHistory, RegisterOperation } from '../register/register.js
 import type { History, Operation, WatchRecord } from '../store/history.js'
 
 export type AnyHistory = History | RegisterHistory | ApiHistory | LeaseHistory | AuthHistory
-/** Of whatever was promised. */
 export interface AnyViolation {
   readonly guarantee: string
   readonly excerpt: string
@@ -74,7 +72,7 @@ export function timelineOf(history: AnyHistory, violations: readonly AnyViolatio
   const columns = [...new Set(times)].sort((a, b) => a - b)
   const columnOf = new Map(columns.map((us, at) => [us, at]))
   const lanes = new Map<string, Bar[]>()
-  const ends = new Map<string, number[]>() // Of a lane, where each of its rows is free again.
+  const ends = new Map<string, number[]>() // By lane, the column at which each row becomes free.
   for (const [id, { lane, ...item }] of items.entries()) {
     const start = columnOf.get(item.fromUs) as number
     const end = Math.max(start + 1, columnOf.get(item.untilUs) ?? columns.length)

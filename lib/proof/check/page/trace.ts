@@ -1,7 +1,5 @@
-// Trace: a history as records, so that the page which shows clusters shows it too, with the promises that were broken.
-//
-// An operation is one message, from the moment it was asked to the moment it was answered: when it arrived nobody recorded. What was in doubt
-// to the end is a message that was lost.
+// Converts a history and its violations to trace records, so that the playground can show it. Each operation becomes one message from
+// request to response, because its arrival time was not recorded. An operation that stayed in doubt becomes a lost message.
 
 import type { ActorRecord, MessageRecord, TraceRecord, VerdictRecord } from '../../../runtime/trace/index.js'
 import { timeOf } from '../excerpt.js'

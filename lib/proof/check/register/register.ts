@@ -1,5 +1,5 @@
-// Register history: reads, writes and compare-and-swaps of keys that each hold one value, as any Jepsen-like tool records
-// them. Nothing in it carries a revision: whether it is linearizable must be searched (search.ts).
+// A register history holds reads, writes and compare-and-swaps of single-value keys, as Jepsen-like tools record them. It has no revisions,
+// so checking linearizability needs a search (search.ts).
 
 /** Null: nothing was ever written. */
 export type RegisterValue = string | null

@@ -1,5 +1,4 @@
-// Registers: the verdict on a history of registers. Keys do not know of each other, so each is searched alone: a history is
-// linearizable if that of each of its keys is (Herlihy and Wing 1990, locality).
+// Checks a register history one key at a time. A history is linearizable if the history of each key is (locality: Herlihy and Wing, 1990).
 
 import { addTo } from '../../../runtime/std/index.js'
 import { describeRegister } from '../excerpt.js'
@@ -36,6 +35,6 @@ export function byKey(operations: readonly RegisterOperation[]): Map<string, Reg
 function excerptOf({ placed, placedLast, stuck }: RegisterFound): string {
   const last = placedLast.map(operation => `  ${describeRegister(operation)}`)
   const left = placed > last.length ? `  (${placed - last.length} before)\n` : ''
-  const order = last.length === 0 ? '' : `\nafter the longest order that explains answers:\n${left}${last.join('\n')}`
-  return `nowhere between its invocation and its return fits:\n  ${stuck === undefined ? '' : describeRegister(stuck)}${order}`
+  const order = last.length === 0 ? '' : `\nafter the longest valid order:\n${left}${last.join('\n')}`
+  return `this operation fits nowhere between its invocation and its return:\n  ${stuck === undefined ? '' : describeRegister(stuck)}${order}`
 }

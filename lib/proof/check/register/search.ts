@@ -1,8 +1,8 @@
-// Register search: whether the operations on one register can be put in an order that respects real time and explains every answer.
+// Searches for an order of one register's operations that respects real time and explains every response.
 //
-// Wing and Gong's search as Lowe made it fast ("Testing for linearizability", 2017): a linked list of calls and returns from
-// which what has been placed is lifted out, and a memo of what was placed and which value it led to, so that no such
-// configuration is looked at twice. It is exact: configurations are compared, not hashes of them. It gives up after a stated number of steps.
+// This is Wing and Gong's search with Lowe's optimisations ("Testing for linearizability", 2017): placed operations are unlinked from a
+// list of calls and returns, and a memo ensures that no configuration is visited twice. It is exact, because it compares configurations
+// rather than their hashes. It gives up after a given number of steps.
 
 import { assert } from '../../../runtime/std/index.js'
 import type { RegisterOperation, RegisterValue } from './register.js'
@@ -10,14 +10,14 @@ import type { RegisterOperation, RegisterValue } from './register.js'
 /** Calls tried, in a whole history. */
 export const registerStepsMax = 5_000_000
 const placedLastMax = 8
-const memoCharactersMax = 1 << 27 // Of two bytes each.
+const memoCharactersMax = 1 << 27 // Each takes two bytes.
 const wordBits = 16
 const wordsAtOnce = 4_096 // That one call takes as arguments.
 
 export interface RegisterFound {
   readonly verdict: 'passed' | 'violated' | 'unknown'
   readonly steps: number
-  /** Of the try that came furthest: how many were placed, the last of them, and the first operation that returned and could not be. */
+  /** For the deepest attempt: how many operations were placed, the last few of them, and the first that could not be placed. */
   readonly placed: number
   readonly placedLast: readonly RegisterOperation[]
   readonly stuck: RegisterOperation | undefined

@@ -1,4 +1,4 @@
-// Answers: what operations were told, compared, and the key-values in it.
+// Compares the responses of store operations, and extracts their key-values.
 
 import type { StoreKeyValue, StoreOpResult, StoreRangeAnswer, StoreTxnAnswer } from '../../../store/storage/index.js'
 import { equalKeyValues, equalLists, type Operation, opsOf, performed, type TxnOperation } from './history.js'

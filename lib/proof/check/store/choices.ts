@@ -1,9 +1,8 @@
-// Choices: which write in doubt took each revision that no answer claims, as far as the search has come, and where it has to go
-// back to when an answer contradicts that: to the latest choice that the contradiction depends on (conflict-directed backjumping,
-// Prosser 1993). Choices in between are not at fault, so nothing else is tried for them.
+// Tracks which write in doubt the search has assigned to each unclaimed revision. On a contradiction it jumps back to the latest choice
+// that the contradiction depends on, and skips those in between (conflict-directed backjumping: Prosser, 1993).
 //
-// A choice is an offer: writes that do the same. Which one of them it was does not matter to what follows but for those that are left, so
-// that is not searched but matched (matching.ts), together with the revisions to come that are known to need a write.
+// A choice is an offer: a set of writes with the same effect. Which of them was used only affects which remain, so that is solved by
+// matching (matching.ts) instead of searching, together with the later revisions that are known to need a write.
 
 import { firstPlace } from '../../../runtime/std/index.js'
 import type { Doubt, Doubts, Evidence, Offer } from './doubts.js'
@@ -42,7 +41,7 @@ export interface Choice {
   idle: ReadonlySet<string> | undefined
 }
 
-const suspectsMax = 20 // Of more it is not looked at what each may change.
+const suspectsMax = 20 // With more than this, the keys that each may change are not examined.
 const keySteps = 0.1 // To look at one key.
 const skipSteps = 0.02 // To pass something over.
 

@@ -1,8 +1,7 @@
-// Doubts: the writes whose answer was lost, and which of them may have taken a revision that no answer claims.
+// Finds which writes with a lost response may have taken a revision that no response claims.
 //
-// Guarantee: nothing that may be right is left out, but for what would do exactly the same as another that is offered. What is
-// most likely comes first: the write that some answer needs soonest, then the one that rules out least of what may come, then the
-// one asked for last.
+// Guarantee: no possible candidate is omitted, except duplicates with exactly the same effect. The likeliest come first: the write that a
+// response needs soonest, then the one that rules out the least, then the one that was sent last.
 
 import { addTo, binaryText, firstPlace } from '../../../runtime/std/index.js'
 import type { StoreCompare, StoreEvent, StoreKeyValue, StoreOp, StorePut, StoreTxn } from '../../../store/storage/index.js'
@@ -161,7 +160,8 @@ export class Doubts {
       offers.push({ doubts: count === alike.length ? alike : alike.slice(0, count), ...fit, latest: latest.at })
     }
     offers.sort((a, b) => a.deadline - b.deadline || a.debt - b.debt || b.latest - a.latest)
-    // Of what nothing asks for it mostly matters only by how much there is after it: one that adds, one that replaces, one that takes away.
+    // Offers that no response needs mostly differ in how many keys they leave, so try one that adds, one that replaces and one that
+    // deletes.
     const places = new Map<number, number>()
     const ranked = offers.map(offer => {
       const place = places.get(offer.adds) ?? 0

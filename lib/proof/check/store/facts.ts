@@ -1,8 +1,7 @@
-// Facts: what single answers and events say of a key, and where two of them contradict each other, whatever else happened.
+// Finds direct contradictions between what individual responses and events say about a key.
 //
-// Guarantee: to leave out operations or watches only makes contradictions fewer. So what is found here proves that a promise
-// was broken even of a history with holes, and the smallest history that shows it is found by leaving out what can be left out. That
-// nothing is found proves nothing: that every answer can be explained is for linearizability.ts to say.
+// Guarantee: dropping operations or watches never adds a contradiction. So a finding proves a violation even in a partial history, and the
+// history can be shrunk freely. Finding nothing proves nothing: linearizability.ts checks that every response can be explained.
 
 import { equalBytes, firstPlace } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange } from '../../../store/storage/index.js'
@@ -191,7 +190,7 @@ class Facts {
         if (revision < first || revision > told || sent.has(`${revision} ${key}`)) continue
         const guarantee = revisions.has(revision) ? guarantees.watchAtomic : missingOf(watch, revision)
         return [
-          violation(guarantee, `${describeWatch(watch)}\nwas told up to ${told}, and not of ${key} at revision ${revision}:\n${by()}`)
+          violation(guarantee, `${describeWatch(watch)}\nreached revision ${told}, but missed ${key} at revision ${revision}:\n${by()}`)
         ]
       }
     }
@@ -205,7 +204,8 @@ function contradictionOf(key: string, { changes, states }: KeyFacts): Violation 
   let gone: Change | undefined
   for (const change of changes) {
     const { version = 1, createRevision = change.revision, revision, by } = change
-    if (version > revision - createRevision + 1) return say(guarantees.values, by, () => `for there is no room for ${version} versions`)
+    if (version > revision - createRevision + 1)
+      return say(guarantees.values, by, () => `there are too few revisions for ${version} versions`)
     if (gone !== undefined && gone.revision > createRevision) return say(guarantees.values, by, gone.by)
     if (change.type === 'delete') gone = change
   }

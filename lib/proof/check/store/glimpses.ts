@@ -1,5 +1,5 @@
-// Glimpses: what answers show of revisions before their own: that they put these, that they created those. It is compared with the
-// history there, and not only where it was told.
+// Collects what responses reveal about earlier revisions, such as which keys they put or created. The replay checks these facts at those
+// earlier revisions too, not only at the revision of the response.
 
 import type { StoreKeyValue } from '../../../store/storage/index.js'
 import { keyValuesOf } from './answers.js'

@@ -1,4 +1,4 @@
-// History: what clients asked of a store, when, and what came of it. Times are of one clock that no client has, in microseconds.
+// A store history records the clients' requests, their times and their outcomes. Times are microseconds on a clock that no client has.
 
 import type { Failure, Outcome } from '../../../runtime/actor/index.js'
 import { equalBytes } from '../../../runtime/std/index.js'

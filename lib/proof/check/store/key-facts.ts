@@ -1,5 +1,5 @@
-// Key facts: what answers and events say of the keys that writes in doubt may have changed, revision by revision. Every explanation
-// of the history has to agree with them, for they are what its replay is compared with.
+// Collects, by revision, what responses and events say about the keys that writes in doubt may have changed. Every explanation of the
+// history must agree with these facts, because the replay is compared with them.
 
 import { firstPlace } from '../../../runtime/std/index.js'
 import type { StoreCompare, StoreKeyValue, StoreRange } from '../../../store/storage/index.js'
@@ -75,13 +75,13 @@ export class KeyFacts {
   }
 }
 
-/** Of ascending revisions, those after the one and up to the other. */
+/** Counts the revisions in (after, upTo]. `revisions` is ascending. */
 export function countBetween(revisions: readonly number[], after: number, upTo: number): number {
   const place = (bound: number): number => firstPlace(revisions.length, at => (revisions[at] as number) > bound)
   return place(upTo) - place(after)
 }
 
-/** Of the first at that revision or after it. As firstPlace, which is too slow for what is asked most. */
+/** The index of the first fact at or after the revision. This is a hot path, for which firstPlace is too slow. */
 export function placeOf(facts: readonly KeyFact[], revision: number): number {
   let low = 0
   let high = facts.length
@@ -111,7 +111,7 @@ export class KeyFactsTable {
     for (const { txn } of [...lost, ...claims]) {
       const ops = opsOf(txn)
       if (ops.length < 2) continue
-      // Of either branch: more than need be, and that does no harm.
+      // This includes both branches, which is more than needed but harmless.
       for (const op of ops)
         if (op.type === 'delete')
           for (const put of ops) if (put.type === 'put' && isIn(op, put.key)) this.#set(put.key, facts => (facts.isReplaceable = true))
@@ -166,7 +166,7 @@ export class KeyFactsTable {
       this.#is(key, { revision: createRevision, create: createRevision, mod: createRevision, version: 1, isWhole: false })
       this.#puts(key, createRevision)
     }
-    // Of what created it this is known before it was replayed, so the replay has not come to it yet where it begins to matter.
+    // This fact precedes the write that created the key, so the replay has not yet reached the point where it matters.
     if (!facts.isReplaceable) this.#is(key, { revision: createRevision - 1, create: 0, mod: 0, version: 0, isWhole: false })
   }
 

@@ -1,10 +1,9 @@
-// Linearizability of transactions and ranges. The answers' revisions give the order (order.ts); here the writes are
-// replayed in it, and every answer and everything observed is compared with what the model gives.
+// Checks that transactions and ranges are linearizable. The revisions in the responses give the order (order.ts). This file replays the
+// writes in that order, and compares every response and observation with the model.
 //
-// Only for a revision that no acknowledged write claims must be searched: one of those whose answer was lost took it. What
-// was observed of that revision mostly says which. The search takes the likeliest first (doubts.ts), and where an answer contradicts
-// the replay it goes back to the latest choice that had to do with that (choices.ts). It is bounded; if it gives up, the verdict is
-// `unknown`, which is not a pass.
+// A search is needed only for revisions that no acknowledged write claims, which writes with lost responses must have taken. It tries the
+// likeliest first (doubts.ts) and backjumps on a contradiction (choices.ts). If it runs out of steps, the verdict is `unknown`, which is
+// not a pass.
 
 import { addTo, assert } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange, StoreTxnAnswer } from '../../../store/storage/index.js'
@@ -30,7 +29,7 @@ import { differenceOf } from './watch.js'
 
 /** Writes considered for revisions that no answer claims, and revisions replayed after a wrong try. */
 export const searchStepsMax = 1_000_000
-const rangeSteps = 10 // Of a read of many keys.
+const rangeSteps = 10 // The cost of a read of many keys.
 
 export interface OperationsVerdict {
   readonly violations: readonly Violation[]
@@ -141,7 +140,7 @@ class Replay {
     const { revision } = outcome.value
     const isClaim = operation.kind === 'txn' && isWrite(operation)
     if (revision < (isClaim ? 2 : 1)) {
-      this.wrong.push(violation(guarantees.values, `${describeOperation(operation)}\nwhere the first write is of revision 2`))
+      this.wrong.push(violation(guarantees.values, `${describeOperation(operation)}\nbut the first write has revision 2`))
       return
     }
     if (isClaim) {
@@ -241,7 +240,7 @@ class Replay {
     return this.#wrong(
       revision,
       guarantees.noInvention,
-      () => `after revision ${revision} fewer writes than answers need of ${brief(keys)}`
+      () => `after revision ${revision} too few writes remain to explain the responses for ${brief(keys)}`
     )
   }
 
@@ -255,7 +254,7 @@ class Replay {
       return this.#wrong(
         revision,
         guarantees.values,
-        () => `${describeOperation(operation)}\nwhere the writes before it give ${brief(answer)}`
+        () => `${describeOperation(operation)}\nbut the writes before it give ${brief(answer)}`
       )
     }
     const misfit = this.#misfit(revision)
@@ -272,7 +271,7 @@ class Replay {
     const seen = this.#observed.get(revision)
     const events = this.model.events(revision)
     const missing = this.#glimpses.putsOf(revision)?.find(kv => !events.some(event => event.type === 'put' && equalKeyValues(event.kv, kv)))
-    const right = (): string => `where the history has: ${describeEvents(events)}`
+    const right = (): string => `but the history has: ${describeEvents(events)}`
     if (missing !== undefined) {
       const by = this.#glimpses.by(missing)
       this.#about = { keys: () => [missing.key], revision }
@@ -281,7 +280,7 @@ class Replay {
     for (const key of this.#glimpses.createdAt(revision)) {
       if (events.some(({ kv }) => kv.key === key && kv.version === 1)) continue
       this.#about = { keys: () => [key], revision }
-      return this.#wrong(revision, guarantees.values, () => `answers have ${key} created at ${revision}\n${right()}`)
+      return this.#wrong(revision, guarantees.values, () => `responses show ${key} created at ${revision}\n${right()}`)
     }
     const difference = seen === undefined ? undefined : differenceOf(seen, events)
     if (seen === undefined || difference === undefined) return undefined
@@ -293,7 +292,7 @@ class Replay {
 
   #unexplained(revision: number): Violation {
     const seen = this.#observed.get(revision)
-    const what = seen === undefined ? 'was answered, but no write that may have happened fits' : `was seen: ${describeEvents(seen)}`
+    const what = seen === undefined ? 'was returned, but no possible write explains it' : `was seen: ${describeEvents(seen)}`
     const excerpt = `revision ${revision} ${what}`
     // To look for who might have is dear: once for how far the search has come.
     if (seen === undefined || revision <= (this.#deepest?.revision ?? 0)) return violation(guarantees.noInvention, excerpt)
@@ -354,7 +353,7 @@ class Replay {
       const told = operation.outcome.value
       this.#about = { keys: () => this.#differingIn(operation.query, told, answer), revision }
     } else return undefined
-    const excerpt = (): string => `${describeOperation(operation)}\nwhere the writes up to revision ${revision} give ${brief(right)}`
+    const excerpt = (): string => `${describeOperation(operation)}\nbut the writes up to revision ${revision} give ${brief(right)}`
     return this.#wrong(revision, guarantees.values, excerpt)
   }
 

@@ -1,5 +1,4 @@
-// Matching: which writes took which revisions, each at most one: for any number of revisions, each with the writes that could have
-// taken it, as long as there is a way to give each a write of its own. (Kuhn's algorithm, one augmenting path at a time.)
+// Assigns each revision a distinct write from its candidates, if that is possible (Kuhn's algorithm, one augmenting path at a time).
 
 import type { TxnOperation } from './history.js'
 

@@ -1,5 +1,5 @@
-// Model: the store as its documentation has it, one map and one number, so plain that it is right by inspection. Every
-// change can be undone, for a search that tries one order after the other. Nothing is ever compacted.
+// A model of the store as documented: one map and one revision number, simple enough to verify by reading. Every change can be undone, so
+// that a search can try different orders. Nothing is ever compacted.
 
 import { compareBytes, firstPlace } from '../../../runtime/std/index.js'
 import type {

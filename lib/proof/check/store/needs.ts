@@ -1,7 +1,6 @@
-// Needs: how many more writes in doubt what is known of the keys asks for, and by when; and whether there are as many revisions left
-// that they can have taken. A choice that leaves too few is wrong, long before the answer comes that says so.
-//
-// Only keys are counted that no write in doubt changes together with another: then each need is a revision of its own.
+// Counts how many more writes in doubt the known facts require, and by when, and checks that enough unclaimed revisions remain. This
+// rejects a wrong choice long before a response contradicts it. Only keys that no write in doubt changes together with another key are
+// counted, so that each need takes its own revision.
 
 import { firstPlace } from '../../../runtime/std/index.js'
 import type { StoreKeyValue } from '../../../store/storage/index.js'
@@ -16,7 +15,7 @@ interface Step {
 
 export class Needs {
   readonly #unclaimed: readonly number[]
-  /** Of the unclaimed revisions up to each, those that are left beyond what is needed by then. */
+  /** For each unclaimed revision, how many of those up to it are not needed by then. */
   readonly #spare: Int32Array
   readonly #of = new Map<string, readonly number[]>()
   readonly #steps: Step[] = []
@@ -88,7 +87,7 @@ export class Needs {
     for (let at = from; at < this.#spare.length; at++) this.#spare[at] = (this.#spare[at] as number) + by
   }
 
-  /** Of the first unclaimed revision from that one on. */
+  /** The index of the first unclaimed revision at or after this one. */
   #place(revision: number): number {
     return firstPlace(this.#unclaimed.length, at => (this.#unclaimed[at] as number) >= revision)
   }

@@ -1,5 +1,5 @@
-// Order: revisions against real time. An answer's revision says where in the store's order its operation took effect, so
-// that order needs no search: it must only never run against real time.
+// Checks revisions against real time. A response's revision places its operation in the store's order, so no search is needed: that order
+// must only never contradict real time.
 
 import { addTo } from '../../../runtime/std/index.js'
 import { describeOperation, describeWatch, timeOf } from '../excerpt.js'
@@ -113,7 +113,7 @@ export function checkSerializable(operations: readonly Operation[]): Violation[]
     for (const operation of own) {
       const floor = floors.before(operation.invokedUs)
       if (floor === undefined || (revisionOf(operation) as number) >= floor.revision) continue
-      const known = `which had told it of revision ${floor.revision} at ${timeOf(floor.atUs)}:\n  ${describeSight(floor)}`
+      const known = `but this member had returned revision ${floor.revision} at ${timeOf(floor.atUs)}:\n  ${describeSight(floor)}`
       wrong.push(violation(guarantees.serializableForward, `${describeOperation(operation)}\n${known}`))
     }
   }

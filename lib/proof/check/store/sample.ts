@@ -1,5 +1,4 @@
-// Sample: a history that a right store could have given, made from a seed: clients one operation at a time, answers that get
-// lost, watches that see it all. To test checkers with, and to measure them by.
+// Generates a valid store history from a seed, with sequential clients, lost responses and watches, to test and benchmark checkers.
 
 import { assert, integerBelow, type Random, seededRandom } from '../../../runtime/std/index.js'
 import type { StoreOp, StoreTxn } from '../../../store/storage/index.js'
@@ -11,9 +10,9 @@ export interface SampleShape {
   readonly operations: number
   readonly clients: number
   readonly keys: number
-  /** Of writes whose answer is lost; half of them took effect, some much later. */
+  /** The fraction of responses that are lost. Half of those writes take effect, some much later. */
   readonly lostShare: number
-  /** Of everything. */
+  /** How many watches there are. Each covers all keys. */
   readonly watches: number
 }
 
@@ -21,9 +20,9 @@ const keyPrefix = 'k/'
 const keyEnd = 'k0'
 const thinkUs = 400
 const takesUs = 2_000
-const lateUs = 100_000 // Of what is lost, some takes effect this much later.
+const lateUs = 100_000 // Some lost writes take effect up to this much later.
 const batchRevisionsMax = 20
-const narrowKeys = 10 // Of a range.
+const narrowKeys = 10 // Keys in a narrow range.
 
 interface Slot {
   readonly client: number
@@ -40,7 +39,7 @@ export function sampleHistory(shape: SampleShape): History {
   const random = seededRandom(shape.seed)
   const model = new Model()
   const operations: Operation[] = []
-  const reached: number[] = [0, 0] // Of each revision, when.
+  const reached: number[] = [0, 0] // When each revision was reached.
   for (const slot of slotsOf(shape, random)) {
     const before = model.revision
     operations.push(operationOf(slot, shape, random, model))

@@ -1,4 +1,4 @@
-// Store: the whole verdict on a history of operations and watches.
+// Runs all checks on a history of store operations and watches.
 
 import { timeOf } from '../excerpt.js'
 import { guarantees, type Violation, violation } from '../guarantee.js'
@@ -23,7 +23,7 @@ export interface StoreQuestion {
   readonly isWhole: (watch: WatchRecord) => boolean
   /** No revision from here on may be compacted. Infinity: the store compacts by itself. */
   readonly compactedMax: number
-  /** Of an open watch at the end of a quiet time: it must have seen everything. */
+  /** The history ends without faults, so every open watch must have seen everything. */
   readonly isQuiet: boolean
 }
 

@@ -1,5 +1,5 @@
-// Watch stream: what is wrong with a watch by itself, whatever the store holds: filtered, ordered, unique, atomic, bookmarkable,
-// nothing before its first revision, and events that contradict themselves.
+// Checks the properties of a watch stream that do not depend on the store's contents: filtered, ordered, unique, atomic, bookmarkable, no
+// events before the start revision, and no self-contradictory events.
 
 import type { StoreEvent } from '../../../store/storage/index.js'
 import { describeEvents, describeWatch, timeOf } from '../excerpt.js'
@@ -33,7 +33,7 @@ export function checkStream(watch: WatchRecord): Violation | undefined {
     if (revision < said.told && watch.batches[0] !== batch)
       return violation(
         guarantees.watchOrdered,
-        `${describeWatch(watch)}\ntold of revision ${revision} at ${timeOf(atUs)}, after ${said.told}`
+        `${describeWatch(watch)}\nreported revision ${revision} at ${timeOf(atUs)}, after ${said.told}`
       )
     said.told = Math.max(said.told, revision)
   }
@@ -43,7 +43,7 @@ export function checkStream(watch: WatchRecord): Violation | undefined {
 interface Said {
   told: number // The revision told last.
   last: number // That of the event sent last, the greatest so far.
-  readonly keys: Set<string> // Of events of that revision: a deletion may have any number of them.
+  readonly keys: Set<string> // The keys of that revision's events. A deletion may have any number.
 }
 
 /** Revisions ascend: an event is new if its revision is, and all others are looked through only where they do not. */
@@ -69,9 +69,9 @@ function wrongWith(
   const { kv, type } = event
   const { told, last } = said
   const { modRevision, createRevision, version } = kv
-  if (!isIn(request, kv.key)) return { guarantee: guarantees.watchFiltered, why: 'is of a key it did not ask for' }
+  if (!isIn(request, kv.key)) return { guarantee: guarantees.watchFiltered, why: 'is for a key outside the watched range' }
   if (wasSent(event, said, batches, batch)) return { guarantee: guarantees.watchUnique, why: 'had been sent before' }
-  if (modRevision < first) return { guarantee: guarantees.watchResumable, why: `is of before revision ${first}, its first` }
+  if (modRevision < first) return { guarantee: guarantees.watchResumable, why: `is before the start revision ${first}` }
   if (modRevision < last) return { guarantee: guarantees.watchOrdered, why: `came after revision ${last}` }
   if (modRevision <= told) {
     if (batches.some(other => other !== batch && other.events.some(one => one.kv.modRevision === modRevision)))
@@ -80,6 +80,6 @@ function wrongWith(
   }
   if (modRevision > batch.revision) return { guarantee: guarantees.watchAtomic, why: 'which ends before its revision does' }
   if (type === 'put' && (version < 1 || (version === 1) !== (createRevision === modRevision) || createRevision > modRevision))
-    return { guarantee: guarantees.watchCreated, why: 'and a first version is what its revision created, no other is' }
+    return { guarantee: guarantees.watchCreated, why: 'has a version that contradicts its createRevision' }
   return undefined
 }

@@ -1,5 +1,5 @@
-// Watch: what watches told, put together, and compared with the history: reliable, resumable, bookmarkable, atomic, true, prevKV and
-// whether an event created its key. What a stream shows by itself is in watch-stream.ts.
+// Combines what watches delivered and compares it with the history: reliable, resumable, bookmarkable, atomic, accurate, prevKV, and
+// created or modified. watch-stream.ts checks each stream by itself.
 
 import { addTo, equalBytes } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue } from '../../../store/storage/index.js'
@@ -110,7 +110,10 @@ function checkWatch(watch: WatchRecord, question: WatchQuestion): Violation | un
   }
   const known = request.startRevision > 0 || first !== undefined
   if (known && ended !== undefined && ended !== 'closed' && ended.code === 'compacted' && next >= compactedMax)
-    return say(guarantees.compactedOnlyIfAsked, `ended as compacted with revision ${next} to come; compacted was less than ${compactedMax}`)
+    return say(
+      guarantees.compactedOnlyIfAsked,
+      `ended as compacted before revision ${next}, but the store had only compacted below ${compactedMax}`
+    )
   return undefined
 }
 
@@ -128,15 +131,15 @@ function compare(watch: WatchRecord, batch: WatchedBatch, next: number, question
     const seen = (found === undefined ? (only?.[0] === at ? only[1] : undefined) : found.get(at)) ?? []
     const difference = differenceOf(seen, right)
     if (difference !== undefined) {
-      const what = `of revision ${at}, at ${timeOf(atUs)}: ${describeEvents(seen)}\nwhere the history has: ${describeEvents(right)}`
+      const what = `of revision ${at}, at ${timeOf(atUs)}: ${describeEvents(seen)}\nbut the history has: ${describeEvents(right)}`
       return say(seen.length === 0 ? missingOf(watch, at) : difference, what)
     }
     if (watch.request.prevKv !== true) continue
     for (const [place, event] of seen.entries()) {
       const prev = right[place]?.prev
       if (fits(event.prev, prev, at, compactedMax)) continue
-      const told = `of revision ${at}, at ${timeOf(atUs)}: ${describeEvents([event])}\ncame with what was there before: ${describePrev(event.prev)}`
-      return say(guarantees.watchPrev, `${told}\nwhere the history has: ${describePrev(prev)}`)
+      const told = `of revision ${at}, at ${timeOf(atUs)}: ${describeEvents([event])}\ncame with the previous value: ${describePrev(event.prev)}`
+      return say(guarantees.watchPrev, `${told}\nbut the history has: ${describePrev(prev)}`)
     }
   }
   return undefined

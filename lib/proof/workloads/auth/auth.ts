@@ -1,5 +1,5 @@
-// auth: users and roles of a store: rights given and taken away while those who have them read and write, passwords changed, users deleted and
-// added again, auth turned off and on; members that come back from snapshots in which all of it is.
+// The `auth` workload grants and revokes permissions while clients use them, changes passwords, deletes and re-adds users, and turns auth
+// off and on. Members also restore all of this from snapshots.
 
 import { between, pick, sometimes } from '../draw.js'
 import { onlyAside } from '../store/side-run.js'
@@ -7,7 +7,7 @@ import { storeWorkload } from '../store/workload.js'
 
 export const auth = storeWorkload({
   name: 'auth',
-  what: 'users and roles of a store: rights given and taken while they are used, passwords, tokens, certificates; auth off and on',
+  what: 'store users and roles: permissions that change while in use, passwords, tokens, certificates, and auth turned off and on',
   demand: random => ({
     ...onlyAside,
     auth: {

@@ -1,4 +1,4 @@
-// Auth log: what administrators and users of a store asked in whose name, and what came of it; and what people tell each other: passwords.
+// Records the requests of the store's administrators and users, with callers and outcomes. It also shares passwords between them.
 
 import type { Flow, Outcome, Ref } from '../../../runtime/actor/index.js'
 import type { World } from '../../../runtime/sim/index.js'
@@ -70,7 +70,7 @@ export class AuthLog {
   }
 }
 
-/** Of all its compares, and of both branches. */
+/** The permissions that a transaction needs, for all its compares and both branches. */
 export function needsOf(txn: StoreTxn): AuthNeed[] {
   const keys = ({ key, end }: { readonly key: string; readonly end?: string | undefined }): Omit<AuthNeed, 'access'> =>
     end === undefined ? { key } : { key, end }

@@ -1,4 +1,4 @@
-// Auth run: the part of a run of the store that is about users and roles: who asks for them, and what came of it.
+// The part of a store run that exercises users and roles: it starts their clients and checks the results.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Pending, rootMachine, type World } from '../../../runtime/sim/index.js'
@@ -16,7 +16,7 @@ import { AuthSession, type AuthWay } from './session.js'
 const setUpMs = 30_000
 const lookMs = 60_000
 const guessesMax = 5
-const triesMax = 40 // Of a token at one member.
+const triesMax = 40 // Attempts per token and member.
 
 export class AuthRun implements SideRun {
   readonly isPartial = false
@@ -100,7 +100,7 @@ export class AuthRun implements SideRun {
       let last = ''
       for (let tries = 0; ; tries++) {
         if (tries === triesMax) {
-          this.#violations.push(violation(guarantees.authTokenEverywhere, `${member} refuses a token: ${last}`))
+          this.#violations.push(violation(guarantees.authTokenEverywhere, `${member} rejects a token: ${last}`))
           return
         }
         // One that comes back by a snapshot knows no token from before it.

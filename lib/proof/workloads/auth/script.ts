@@ -1,4 +1,4 @@
-// Auth script: what administrators of a store do to its users and roles, and what users do with what is left to them.
+// Decides what the store's administrators do to users and roles, and what users do with their permissions.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Random } from '../../../runtime/std/index.js'
@@ -10,8 +10,8 @@ import type { AuthSession } from './session.js'
 
 /** How often, one to another. */
 export interface AuthMix {
-  readonly role: number // Of a user: granted, revoked.
-  readonly permission: number // Of a role.
+  readonly role: number // Grant or revoke a user's role.
+  readonly permission: number // Grant or revoke a role's permission.
   readonly password: number
   readonly user: number // Deleted, and added again.
   readonly roles: number // As users.
@@ -27,7 +27,7 @@ export interface AuthDemand {
   readonly roles: number
   readonly thinkMs: number
   readonly administratorThinkMs: number
-  /** Of clients: those with a certificate, and those with nothing. */
+  /** The fractions of clients that have a certificate, and that have no credentials. */
   readonly certificates: number
   readonly nobodies: number
   readonly mix: AuthMix
@@ -40,8 +40,8 @@ const encoder = new TextEncoder()
 const betweenMsMax = 300 // From a deletion to the next addition.
 const offMsMax = 800
 const setupTries = 200
-const grantShare = 0.6 // Of rights given or taken.
-const meddleShare = 0.05 // Of a user's requests: what only root may.
+const grantShare = 0.6 // The fraction of permission changes that are grants.
+const meddleShare = 0.05 // The fraction of a user's requests that only root may make.
 const accesses: readonly StoreAccess[] = ['read', 'write', 'readwrite', 'readwrite']
 
 /** What there is when everybody begins: root, roles over a prefix each, users with a role or two; and auth on. */

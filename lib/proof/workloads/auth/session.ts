@@ -1,5 +1,4 @@
-// Auth session: somebody in front of the store: a user with a token that he logs in for, with a certificate, or with nothing; who asks
-// for keys, and for users and roles.
+// A client session that sends key and auth requests to the store, with a login token, a certificate or no credentials.
 
 import { ask, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import type { Random } from '../../../runtime/std/index.js'
@@ -16,7 +15,7 @@ const guessesMax = 3
 const oldPasswordShare = 0.15
 const pauseMs = 20
 const looksMax = 10
-const sessionShare = 0.9 // Of requests that go to the member asked before.
+const sessionShare = 0.9 // The fraction of requests that go to the same member as before.
 
 export interface SessionPlan {
   readonly members: readonly string[]

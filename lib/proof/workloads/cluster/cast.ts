@@ -1,4 +1,4 @@
-// Cluster cast: who plays in a run of a whole cluster: passed in, since what thinks does not import actors, and reads no files.
+// The actors of a whole-cluster run. The caller passes them in, because this folder imports no actors and reads no files.
 
 import type { AnyActor } from '../../../runtime/actor/index.js'
 import type { Handover } from '../../../runtime/sim/index.js'

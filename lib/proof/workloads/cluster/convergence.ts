@@ -1,4 +1,4 @@
-// Cluster convergence: whether what the API shows is what was asked for. Pure: the state in, what is still missing out.
+// A pure function that lists how the state that the API shows differs from the desired state.
 
 import type {
   Deployment,
@@ -96,9 +96,10 @@ function podsMissing({ pods, replicaSets, nodes, kept = [] }: ClusterState): str
     if (works.some(work => isOwnedBy(pod, work))) continue
     if (pod.metadata.deletionTimestamp !== undefined) missing.push(`pod ${name} is being deleted`)
     if (!isTrue(pod, 'Ready')) missing.push(`pod ${name} is not Ready: ${pod.status?.phase} on ${pod.spec.nodeName}`)
-    if (!nodes.some(node => nameOf(node) === pod.spec.nodeName)) missing.push(`pod ${name} is on no node: ${pod.spec.nodeName}`)
+    if (!nodes.some(node => nameOf(node) === pod.spec.nodeName))
+      missing.push(`pod ${name} is not on an existing node: ${pod.spec.nodeName}`)
     const ip = pod.status?.podIP ?? ''
-    if (ips.has(ip)) missing.push(`pods ${name} and ${ips.get(ip)} have one address: ${ip}`)
+    if (ips.has(ip)) missing.push(`pods ${name} and ${ips.get(ip)} have the same address: ${ip}`)
     ips.set(ip, name)
   }
   return missing
@@ -125,7 +126,7 @@ function endpointsMissing({ services, slices, endpoints, pods }: ClusterState): 
   }
   const orphans = [...slices.map(slice => slice.metadata.labels?.['kubernetes.io/service-name'] ?? ''), ...endpoints.map(nameOf)]
   for (const name of orphans) {
-    if (name !== 'kubernetes' && !services.some(service => nameOf(service) === name)) missing.push(`endpoints of no service: ${name}`)
+    if (name !== 'kubernetes' && !services.some(service => nameOf(service) === name)) missing.push(`endpoints without a service: ${name}`)
   }
   return missing
 }
@@ -134,5 +135,5 @@ function garbageLeft({ configMaps = [], dependents = [] }: ClusterState): string
   const owners = new Map(configMaps.map(owner => [`configmaps/${objectKey(owner.metadata)}`, owner]))
   return dependents
     .filter(({ metadata }) => metadata.ownerReferences?.some(owner => mayLive(owner, metadata.namespace, owners)) === false)
-    .map(({ metadata }) => `${objectKey(metadata)} has no owner, and is there`)
+    .map(({ metadata }) => `${objectKey(metadata)} has no owner, but still exists`)
 }

@@ -1,7 +1,6 @@
-// Cluster definer: a client that defines kinds which controllers cannot read. Users keep their kinds for many seconds, so a controller
-// that finds one of theirs by discovery can always list it. These are gone a moment later, or have a conversion webhook that nobody runs.
-//
-// Users seldom delete an owner late in a run, so a garbage collector that has stopped could go unnoticed. The definer leaves garbage last.
+// A client that defines kinds that controllers cannot list: they are deleted a moment later, or their conversion webhook is not running.
+// (Users keep their kinds for many seconds, so controllers can always list those.) It also leaves garbage at the end, because users seldom
+// delete an owner late in a run and a stalled garbage collector could go unnoticed.
 
 import { type ApiClient, isAlreadyExists, type Resource, resources } from '../../../kubernetes/client/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'

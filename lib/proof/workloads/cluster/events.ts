@@ -1,11 +1,11 @@
-// Cluster events: what a run of a whole cluster may exercise.
+// The events that a whole-cluster run may exercise.
 
 /** What runs should exercise; a workload that never does proves little. */
 export const clusterEvents = [
-  'election', // Of the store, beyond the first.
+  'election', // A store election after the first.
   'follower snapshot',
   'torn tail',
-  'indefinite write', // Of a user: nobody told whether it took effect.
+  'indefinite write', // A user's write with an unknown outcome.
   'watch resumed', // By a user, from the last revision it was told.
   'watch relisted', // Its revision was forgotten.
   'eviction', // A pod deleted because of its node's taints.
@@ -20,7 +20,7 @@ export const clusterEvents = [
 ] as const
 export type ClusterEventName = (typeof clusterEvents)[number]
 
-/** Of these each must occur in a share of seeds. */
+/** Each of these must occur in a minimum fraction of seeds. */
 export const clusterEventsWanted: readonly ClusterEventName[] = [
   'election',
   'follower snapshot',

@@ -1,4 +1,4 @@
-// Cluster evictor: a client that empties nodes, as `kubectl drain` does: it evicts one pod after the other, and takes no for an answer.
+// A client that evicts pods one by one like `kubectl drain`, but accepts it when an eviction is rejected.
 
 import { type ApiClient, resources } from '../../../kubernetes/client/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'

@@ -1,6 +1,5 @@
-// ClusterFaults: what a person breaks on the journey, drawn from the seed: each fault finds its target by what it is.
-//
-// They run beside the nemesis of lib/runtime/sim, which knows machines and actors but not what they are for; when it heals, they end too.
+// Draws Kubernetes-specific faults from the seed, each of which finds its target by role. They run alongside the nemesis of
+// lib/runtime/sim, which knows machines and actors but not their roles, and they end when it heals.
 
 import { chosen, type InjectionLog, inject, type World, type WorldChange } from '../../../runtime/sim/index.js'
 import { forkSeed, integerBelow, type Random, seededRandom, unreachable } from '../../../runtime/std/index.js'

@@ -1,6 +1,5 @@
-// Cluster history: every change of the store, in its order, as one reader of its watches was told it; and questions about it.
-//
-// That the watches of the store tell the truth is the store workload's to prove; here they are the measure of everything else.
+// Holds every change to the store in order, as one watcher received it, and answers queries about them. The store workloads verify that
+// watches are correct, so here they serve as the reference for everything else.
 
 import { type ApiObject, withoutNulls } from '../../../kubernetes/object/index.js'
 import { type Flow, open, sleep } from '../../../runtime/actor/index.js'
@@ -52,7 +51,7 @@ function keyOf(stored: string): string {
 export class ClusterHistory {
   readonly #changes: Change[] = []
   revision = 0
-  readonly #objects = new Map<string, readonly ObjectChange<ApiObject>[]>() // Of a resource, once asked for.
+  readonly #objects = new Map<string, readonly ObjectChange<ApiObject>[]>() // A cache, by resource.
   readonly #stores: readonly StoreRef[]
   #at = 0
 
@@ -106,7 +105,7 @@ export class ClusterHistory {
     return this.#changes.findLast(({ key }) => resources.some(resource => key.startsWith(`${resource}/`)))?.revision ?? 0
   }
 
-  /** Of a resource, what there is now: revisions, by `namespace/name`. */
+  /** The current revision of each object of a resource, by `namespace/name`. */
   newest(resource: string): ReadonlyMap<string, number> {
     const there = new Map<string, number>()
     for (const { key, revision, value } of this.#changes) {

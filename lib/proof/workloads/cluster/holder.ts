@@ -1,6 +1,5 @@
-// Cluster holder: a client that holds a kind of object by an informer, as every controller does, and remembers what its handlers were told.
-//
-// What it holds is compared with what there is once nothing more happens, and what its handlers are told with what they were told before.
+// A client that caches one kind of object with an informer, like a controller, and records the calls to its handlers. Each call is checked
+// against the previous one, and the cache is compared with the store at the end.
 
 import { type ApiClient, type ClientContext, Informer, type Resource } from '../../../kubernetes/client/index.js'
 import { type ApiObject, objectKey } from '../../../kubernetes/object/index.js'
@@ -53,7 +52,7 @@ export class Holder {
 
 function* differencesOf(held: Holdings, there: Holdings, what: string): Iterable<string> {
   for (const key of new Set([...held.keys(), ...there.keys()]))
-    if (held.get(key) !== there.get(key)) yield `${key}: ${what} at ${held.get(key) ?? 'none'}, there is ${there.get(key) ?? 'none'}`
+    if (held.get(key) !== there.get(key)) yield `${key}: ${what} at ${held.get(key) ?? 'none'}, stored at ${there.get(key) ?? 'none'}`
 }
 
 const revisionOf = ({ metadata }: ApiObject): number => Number(metadata.resourceVersion)

@@ -1,4 +1,4 @@
-// kubernetes: a whole cluster, its users and watchers, and what befalls it on the journey.
+// The `kubernetes` workload runs a whole cluster with users, watchers and faults.
 
 import type { Run, RunListener, RunOptions } from '../run.js'
 import type { Workload } from '../workload.js'
@@ -15,7 +15,7 @@ export interface ClusterWorkload extends Workload {
 
 export const kubernetes: ClusterWorkload = {
   name: 'kubernetes',
-  what: 'a whole cluster: users, deployments, services and watches, with the faults of a journey',
+  what: 'a whole cluster: users, deployments, services and watches, with faults in every component',
   cast: 'cluster',
   forMs: clusterForMs,
   forMsMin: 15_000,

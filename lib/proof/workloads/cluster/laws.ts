@@ -1,4 +1,4 @@
-// Laws: what users make that rules other objects: kinds of their own, a quota, roles that others gather; and whether it is kept.
+// Objects that govern other objects (custom resource definitions, a quota and aggregated roles), and the checks that they are enforced.
 
 import type { Resource } from '../../../kubernetes/client/index.js'
 import { names } from '../../../kubernetes/names/index.js'
@@ -65,7 +65,7 @@ export interface LawState {
   readonly definitions: readonly Definition[]
   readonly quotas: readonly Quota[]
   readonly roles: readonly Role[]
-  /** Of the namespace of the quotas. */
+  /** How many secrets the quotas' namespace has. */
   readonly secrets: number
   /** Kinds of users: whether the API lists their objects, and how many the store has. */
   readonly kinds: readonly { readonly definition: string; readonly isServed: boolean; readonly stored: number }[]
@@ -82,7 +82,7 @@ export function lawsMissing({ definitions, quotas, roles, secrets, kinds }: LawS
   for (const { definition, isServed, stored } of kinds) {
     const isDefined = definitions.some(({ metadata }) => metadata.name === definition)
     if (isServed !== isDefined) missing.push(`objects of ${definition} are ${isServed ? 'served without it' : 'not served'}`)
-    if (!isDefined && stored > 0) missing.push(`${stored} objects of ${definition} are there without it`)
+    if (!isDefined && stored > 0) missing.push(`${stored} objects of ${definition} exist without it`)
   }
   for (const { metadata, spec, status } of quotas) {
     const used = status?.used?.[counted]
@@ -98,7 +98,7 @@ export function lawsMissing({ definitions, quotas, roles, secrets, kinds }: LawS
   return missing
 }
 
-export const withinQuota = 'what a quota counts is never created beyond what it allows'
+export const withinQuota = 'objects are never created beyond their quota'
 
 /** By the store's order: what is created is counted in the same transaction, so the quota has the revision of the creation. */
 export function checkQuotas(history: Pick<ClusterHistory, 'objects'>): readonly RunViolation[] {

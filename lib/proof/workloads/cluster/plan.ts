@@ -1,4 +1,4 @@
-// Cluster plan: what a seed says about a run of a whole cluster: how many of what, who asks for what, what breaks.
+// Derives the plan of a whole-cluster run from its seed: the cluster's size, the clients' requests and the faults.
 
 import type { Trouble } from '../../../runtime/sim/index.js'
 import { type Random, seededRandom } from '../../../runtime/std/index.js'
@@ -27,14 +27,14 @@ export interface ClusterRunPlan {
   readonly seed: number
   readonly shape: ChaosShape
   readonly users: number
-  readonly deploymentsMax: number // Of each user.
+  readonly deploymentsMax: number // Per user.
   readonly replicasMin: number
   readonly replicasMax: number
   /** What users do, one to another. */
   readonly mix: UserMix
   /** What users leave to controllers, by name. */
   readonly kept: readonly string[]
-  /** Of one user, between an answer and the next request, on average. */
+  /** A user's average delay between a response and the next request. */
   readonly thinkMs: number
   readonly timeoutMs: number
   readonly journey: readonly JourneyTrouble[]
@@ -58,11 +58,11 @@ export interface ClusterRunPlan {
   readonly holds: boolean
   /** Whether somebody defines kinds that cannot be read. */
   readonly defines: boolean
-  /** Of each who evicts pods, on average; 0: nobody does. */
+  /** The average interval between one evictor's evictions. 0 means no evictions. */
   readonly evictEveryMs: number
   readonly strikes: readonly number[] | undefined
   readonly watchersMax: number
-  /** Of users. */
+  /** The limit on the users' operations. */
   readonly operationsMax: number
 }
 
@@ -91,12 +91,12 @@ export const clusterFaults: readonly string[] = [...journeyTroubles, ...clusterT
 const clockTroubles: ReadonlySet<Trouble> = new Set(['drift', 'jump'])
 
 const onShare = 0.5
-const kindsMin = 2 // Of each of the two lists.
-const workerShare = 0.5 // Of runs in which a worker stays away for long, whatever else happens: nothing else leads to evictions.
-const strandShare = 0.4 // Of runs, if there can be a minority.
+const kindsMin = 2 // From each of the two lists.
+const workerShare = 0.5 // The fraction of runs with a long worker outage. Nothing else causes evictions.
+const strandShare = 0.4 // The fraction of runs, among those that can have a minority.
 const usersMost = 4
-const holdShare = 0.25 // Of runs: it costs as much as two controllers.
-const defineShare = 0.3 // Of runs.
+const holdShare = 0.25 // The fraction of runs. A holder costs as much as two controllers.
+const defineShare = 0.3 // The fraction of runs.
 export const clusterForMs = 60_000
 
 function some<V>(random: Random, of: readonly V[]): V[] {

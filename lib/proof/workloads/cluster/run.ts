@@ -1,5 +1,5 @@
-// Cluster run: a whole cluster, users and watchers, a nemesis; then peace, first without a minority of the stores if the seed says
-// so, in which everything must become what was asked for; then the verdict.
+// Runs a whole cluster with users, watchers and a nemesis. The faults then end, in some seeds first for only a majority of the store, and
+// the cluster must reach its desired state. Finally the history is checked.
 
 import { clusterPorts } from '../../../io/simulated/index.js'
 import { ApiClient, type ApiRef, type Resource, resources } from '../../../kubernetes/client/index.js'
@@ -135,7 +135,7 @@ export class ClusterRun {
     const healedMs = world.nowMs
     this.#nemesis.heal()
     this.#awaitUsers()
-    const converged = majority && this.#converge('not as asked for', plan.recoveryMs, clusterGuarantees.convergence)
+    const converged = majority && this.#converge('not in the desired state', plan.recoveryMs, clusterGuarantees.convergence)
     const recoveredMs = world.nowMs - healedMs
     const endMs = Math.max(plan.forMs, world.nowMs + quietMs, healedMs + catchUpMs)
     world.run(endMs - onItsWayMs)
@@ -169,7 +169,7 @@ export class ClusterRun {
     if (stranded === 0 || this.#nemesis.heal(order.slice(0, stranded)).length === 0) return true
     this.#count('minority left behind')
     this.#awaitUsers()
-    return this.#converge('not as asked for', recoveryMs, clusterGuarantees.majority)
+    return this.#converge('not in the desired state', recoveryMs, clusterGuarantees.majority)
   }
 
   #awaitUsers(): void {
@@ -382,7 +382,7 @@ export class ClusterRun {
         const answer = this.#world.client.call(member as Ref<StoreMemberProtocol>, quietMs, 'hash', { revision: 0 })
         if (answer.ok) return [{ member, ...answer.value }]
         if (this.#world.nowMs >= limitMs)
-          this.#violate(clusterGuarantees.convergence, `${member} does not tell its hash: ${answer.error.detail}`)
+          this.#violate(clusterGuarantees.convergence, `${member} did not return its hash: ${answer.error.detail}`)
         return []
       })
       const agree = states.length === this.#stores.length && checkCluster({ leaders: [], states }).length === 0

@@ -1,4 +1,4 @@
-// Cluster state: what the API shows of all that is to become as asked for.
+// Reads from the API all the objects that must reach their desired state.
 
 import { type ApiClient, type Resource, resources } from '../../../kubernetes/client/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'

@@ -1,4 +1,4 @@
-// User mix: how often a user does what, and what else he is told.
+// The weights of a user's operations, and the user's other options.
 
 import type { Random } from '../../../runtime/std/index.js'
 import type { ApiRecorder } from '../../check/index.js'

@@ -1,4 +1,4 @@
-// User objects: what users ask for, as JSON, and the patches of it.
+// The objects that users create, and the patches that they apply, as JSON.
 
 import type { Resource } from '../../../kubernetes/client/index.js'
 import { apiVersionOf, type OwnerReference } from '../../../kubernetes/object/index.js'

@@ -1,7 +1,6 @@
-// User script: what a user of the API asks for next, and what it makes of the answers. The same in the simulator and on a real cluster.
-//
-// It has deployments, services and config maps of its own, shares some config maps with the other users, and increases counters with
-// them: read, add one, write onto what was read. It reads in every way that Kubernetes makes a promise for. Every write leaves its mark.
+// Decides a user's next API request and handles the response, in the simulator and on a real cluster alike. A user has its own Deployments,
+// Services and ConfigMaps, shares some ConfigMaps with other users, and increments shared counters by read-modify-write. It reads in every
+// mode for which Kubernetes gives a guarantee. Every write leaves a mark that identifies it.
 
 import { isStatus, queryText, type Resource, type Result, resourcePath, resources } from '../../../kubernetes/client/index.js'
 import { type ApiList, type ApiObject, objectKey } from '../../../kubernetes/object/index.js'

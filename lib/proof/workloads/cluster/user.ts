@@ -1,4 +1,4 @@
-// Cluster user: a user of the API as an actor of the simulation: asks for what its script says, one request at a time.
+// A simulated API user that sends the requests of its script, one at a time.
 
 import type { ApiClient } from '../../../kubernetes/client/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'

@@ -1,5 +1,5 @@
-// Watch script: how a client follows a kind of object: a list and a watch from it, or a list told by the watch itself; what it is told;
-// where it goes on when a watch ends: at the last change, or at the last bookmark. The same in the simulator and on a real cluster.
+// Decides how a client follows one kind of object, in the simulator and on a real cluster alike. It starts with a list and a watch, or with
+// a streaming list. When a watch ends, it resumes from the last change or the last bookmark.
 
 import {
   type ApiError,
@@ -29,8 +29,8 @@ export interface WatchScriptOptions {
 
 export type WatchStep = { readonly kind: 'list' | 'watch'; readonly path: string }
 
-const streamedShare = 0.3 // Of lists: told by the watch.
-const backShare = 0.3 // Of resumptions: at the bookmark, though more was told since.
+const streamedShare = 0.3 // The fraction of lists that are streamed by the watch.
+const backShare = 0.3 // The fraction of resumptions that go back to the bookmark, despite later events.
 const initialEnd = 'k8s.io/initial-events-end'
 
 interface Place {

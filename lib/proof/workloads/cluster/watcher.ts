@@ -1,4 +1,4 @@
-// Cluster watcher: a client that follows a kind of object, as an actor of the simulation: at one apiserver after the other.
+// A simulated client that watches one kind of object, moving from one apiserver to the next.
 
 import { type ApiClient, type ApiError, statusError, watchEvents } from '../../../kubernetes/client/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'

@@ -1,5 +1,5 @@
-// Lease client: grants leases, keeps them alive, in time, late or not at all, attaches keys, revokes, looks, and goes on looking after a
-// lease is gone; and looks at those of other clients.
+// A client that grants leases, renews them on time, late or never, attaches keys and revokes them. It also queries leases, including
+// expired ones and those of other clients.
 
 import { ask, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import type { World } from '../../../runtime/sim/index.js'
@@ -15,7 +15,7 @@ export interface LeaseDemand {
   readonly thinkMs: number
   /** The share of steps in which a lease is revoked by its owner. */
   readonly revoke: number
-  /** Of leases: those that nobody renews from some time on. */
+  /** The fraction of leases that stop being renewed at some point. */
   readonly neglect: number
   /** The share of steps in which a client waits for the last moment to renew. */
   readonly lastMoment: number

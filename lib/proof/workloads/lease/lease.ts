@@ -1,4 +1,4 @@
-// lease: leases of a store, granted, kept alive in time, late or never, with keys, revoked and looked at, by members whose clocks err too.
+// The `lease` workload grants, renews, revokes and queries leases with keys, on members whose clocks may be wrong.
 
 import { between, pick, sometimes } from '../draw.js'
 import { onlyAside } from '../store/side-run.js'
@@ -6,7 +6,7 @@ import { storeWorkload } from '../store/workload.js'
 
 export const lease = storeWorkload({
   name: 'lease',
-  what: 'leases of a store: granted, renewed or not, with keys, revoked; what members tell of them while leaders change and clocks err',
+  what: 'store leases with keys: granted, renewed, revoked and queried while leaders change and clocks are wrong',
   demand: random => ({
     ...onlyAside,
     leases: {

@@ -1,4 +1,4 @@
-// Lease run: the part of a run of the store that is about leases: who asks for them, and what came of it.
+// The part of a store run that exercises leases: it starts their clients and checks the results.
 
 import { type Injection, type Pending, rootMachine, type World } from '../../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../../runtime/std/index.js'

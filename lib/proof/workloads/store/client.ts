@@ -1,4 +1,4 @@
-// Store client: asks members of the store for this and that, one request at a time, and goes on to another member when one fails.
+// A client that sends the store random requests one at a time, and switches to another member when one fails.
 
 import { ask, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { integerBelow, type Random } from '../../../runtime/std/index.js'
@@ -10,15 +10,15 @@ import type { StoreMix, StorePlan } from './plan.js'
 export const keyPrefix = 'k/'
 export const keyEnd = 'k0' // The key after all that begin with the prefix.
 const pauseMs = 20 // After a failure.
-const sessionShare = 0.95 // Of requests that go to the member asked before.
-const keysMax = 6 // Of a nested transaction, less those drawn twice.
+const sessionShare = 0.95 // The fraction of requests that go to the same member as before.
+const keysMax = 6 // Keys per nested transaction, before duplicates are removed.
 const depthMax = 2
 const sortTargets = ['key', 'version', 'create', 'mod', 'value'] as const
 const sortOrders = ['none', 'ascend', 'descend'] as const
 const alarmMsMax = 3_000
 const agoMax = 60 // Revisions that an old range or a compaction looks back.
 
-/** Of clients that only read. */
+/** The mix for read-only clients. */
 export const readerMix: StoreMix = {
   put: 0,
   compareAndSwap: 0,
@@ -37,7 +37,7 @@ export const readerMix: StoreMix = {
 
 export interface Running {
   stopping: boolean
-  /** Of all clients together. */
+  /** Shared by all clients. */
   operationsLeft: number
 }
 
@@ -46,7 +46,7 @@ export interface StoreRunning extends Running {
   alarms: number
 }
 
-/** Of the run's plan, and this client's own. */
+/** Settings from the run's plan, plus the client's own. */
 export type ClientPlan = Pick<StorePlan, 'members' | 'keys' | 'valueBytesMax' | 'timeoutMs'> & {
   readonly mix: StoreMix
   /** Between an answer and the next request, on average. */

@@ -1,4 +1,4 @@
-// Store events: what a run of the store exercised, counted in what clients saw and in what members said of themselves.
+// Counts what a store run exercised, from what clients saw and what members logged.
 
 import type { StoreTxn, StoreTxnAnswer } from '../../../store/storage/index.js'
 import { type Operation, performed, type TxnOperation } from '../../check/index.js'
@@ -63,7 +63,7 @@ export const storeEvents = [
 ] as const
 export type StoreEventName = (typeof storeEvents)[number]
 
-/** Of changes of members, by their kind. */
+/** The event for each kind of membership change. */
 export const changeEvents: Readonly<Record<string, StoreEventName>> = {
   addLearner: 'member added',
   addVoter: 'member added',
@@ -74,7 +74,7 @@ export const changeEvents: Readonly<Record<string, StoreEventName>> = {
   demote: 'member demoted'
 }
 
-/** Of what members say of themselves, where nothing but that they say it matters. */
+/** The events that are counted whenever a member logs the given message. */
 export const saidEvents: ReadonlyMap<string, StoreEventName> = new Map<string, StoreEventName>([
   ['snapshot installed', 'follower snapshot'],
   ['snapshot taken', 'snapshot'],

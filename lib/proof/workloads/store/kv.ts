@@ -1,11 +1,11 @@
-// kv: single keys, as most clients of a store use it: puts, deletes, ranges of all kinds, compactions. A few watch.
+// The `kv` workload uses single keys like most clients: puts, deletes, all kinds of ranges, compactions and a few watches.
 
 import { between, pick, sometimes } from '../draw.js'
 import { storeWorkload } from './workload.js'
 
 export const kv = storeWorkload({
   name: 'kv',
-  what: 'puts, gets, deletes, ranges and compactions on a store, 200 a virtual second',
+  what: 'puts, gets, deletes, ranges and compactions on a store, 200 per virtual second',
   demand: random => ({
     clients: between(random, 2, 8),
     readers: between(random, 0, 3),

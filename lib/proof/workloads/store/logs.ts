@@ -1,4 +1,4 @@
-// Store logs: looks at the log of each member at intervals, from a little before what it had been told to be committed.
+// Samples each member's log at intervals, starting shortly before its last known commit index.
 
 import { ask, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
 import { rootMachine, type World } from '../../../runtime/sim/index.js'

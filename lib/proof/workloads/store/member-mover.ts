@@ -1,8 +1,8 @@
-// Member mover: who changes the members of a store while clients use it, and what is known of them meanwhile.
+// Changes the store's membership while clients use it, and tracks the current members.
 //
-// It asks as an operator would, one thing after the other, and often for what the store must refuse; in some runs also to have several members
-// replaced at once, again and again until that is done or its patience is over. It knows what members say of themselves; of two
-// memberships the one later in the log is the newer.
+// Like an administrator, it sends one request at a time, often one that the store must reject. In some runs it also replaces several
+// members at once, and retries until that succeeds or times out. It learns the membership from what members report; the one that is later
+// in the log is newer.
 
 import { ask, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
 import type { LogRecord } from '../../../runtime/sim/index.js'
@@ -26,7 +26,7 @@ export interface MoverOptions {
   readonly founders: readonly string[]
   readonly everyMs: number
   readonly random: Random
-  /** Of wishes, those to have several members replaced at once; what of them is drawn apart. */
+  /** The fraction of requests that replace several members at once, and a separate random source for them. */
   readonly replacing: { readonly share: number; readonly random: Random }
   /** A disk may decay: with fewer voters than three a member cannot be healed (docs/reference/store.md). */
   readonly votersMin: number

@@ -1,12 +1,12 @@
-// membership: clients write and read as in kv, while members are added as learners, promoted and removed, several are replaced at once,
-// and leadership is moved.
+// The `membership` workload reads and writes like `kv`, while members are added as learners, promoted, removed and replaced several at a
+// time, and leadership is transferred.
 
 import { between, pick, sometimes } from '../draw.js'
 import { storeWorkload } from './workload.js'
 
 export const membership = storeWorkload({
   name: 'membership',
-  what: 'puts and ranges on a store whose members come and go: learners, promotion, removal, several replaced at once, leadership that is moved',
+  what: 'puts and ranges on a store whose members change: learners, promotion, removal, joint replacement and leadership transfer',
   demand: random => ({
     clients: between(random, 2, 6),
     readers: between(random, 0, 3),

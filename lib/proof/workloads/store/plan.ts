@@ -1,7 +1,6 @@
-// Plan: what a seed says about a run of the store: how many members, how they are set, who asks what of them, what breaks.
-//
-// Rates and limits differ between seeds by orders of magnitude; half of what could happen does not happen in a run at
-// all, since a mixture of everything never lets one thing go far. What a workload asks is its own; the rest is drawn here.
+// Derives the plan of a store run from its seed: the members and their settings, the clients and the faults. The workload supplies the
+// requests. Rates and limits vary between seeds by orders of magnitude, and each run disables half of the possible events, because a mix of
+// everything never lets any one of them go far.
 
 import { diskDefaults, isDamage, type Trouble, troubles } from '../../../runtime/sim/index.js'
 import { forkSeed, integerBelow, type Random, seededRandom } from '../../../runtime/std/index.js'
@@ -58,7 +57,7 @@ export interface StoreDemand {
   readonly auth?: AuthDemand
   /** Members come and go, about so often. Absent: they stay. */
   readonly movesEveryMs?: number
-  /** Of these moves, the share in which several members are replaced at once. Absent: none. */
+  /** The fraction of moves that replace several members at once. Default: none. */
   readonly replaceShare?: number
   /** Linearizable reads rest on leases, and so on clocks: none of them is broken then. */
   readonly leaseReads?: boolean
@@ -68,7 +67,7 @@ export interface StoreDemand {
 
 export interface StorePlan extends StoreDemand {
   readonly seed: number
-  /** Of the workload: the same seed means something else in each. */
+  /** Differs by workload, so that the same seed gives each a different plan. */
   readonly salt: number
   readonly members: readonly string[]
   readonly timeoutMs: number
@@ -85,7 +84,7 @@ export interface StorePlan extends StoreDemand {
   readonly troublesMin: number
   readonly troubleEveryMs: number
   readonly troubleLastsMsMax: number
-  /** Of troubles of one machine, those that befall the leader's; the others befall any. */
+  /** The fraction of single-machine faults that target the leader. The others target any machine. */
   readonly leaderShare: number
   readonly corruptible: readonly string[]
   /** What a sync of a disk takes, on average. */
@@ -107,7 +106,7 @@ export const storeForMs = 12_000
 const slowSyncUs = 20_000 // A disk on which a crash often meets a save.
 const troublesMin = 3
 const troubleLastsMsMax = 6_000
-const strandShare = 0.4 // Of runs, if there can be a minority.
+const strandShare = 0.4 // The fraction of runs, among those that can have a minority.
 const all = Number.POSITIVE_INFINITY
 
 const storeTroubles: readonly Trouble[] = troubles.filter(trouble => trouble !== 'duplicate')
@@ -124,7 +123,7 @@ export function storePlan(seed: number, salt: number, demand: (random: Random) =
   // A minority: more decay than that loses acknowledged writes, and rightly so.
   const minority = (size - 1) >> 1
   const moves = asked.movesEveryMs !== undefined
-  const decaying = moves ? Math.min(1, minority) : minority // Of members that may go at any time.
+  const decaying = moves ? Math.min(1, minority) : minority // Fewer if members can be removed at any time.
   const corruptible = members.slice(size - decaying).map(member => member.split('/')[0] as string)
   const left = between(random, 1, Math.max(1, minority))
   const first = integerBelow(random, size)

@@ -1,9 +1,8 @@
-// Removals: who is no member of a store any more, and which members have applied that.
+// Tracks which members were removed from the store, and which members have applied each removal.
 //
-// A removed member that has not heard of it may still be elected, by others that have not: the removal is decided as soon as a majority has it in
-// their logs, and takes effect where it is applied. Whoever is elected so has it in its own log, decides it again with the first entry
-// of its term, and leaves. It must not be elected once it has applied its removal, or once those that stay have: a majority of them does not
-// vote for it, and without one of them there is no majority.
+// A removal is decided once a majority has logged it, but takes effect where it is applied. So members that have not applied it may still
+// elect the removed member, which then commits its own removal with the first entry of its term and leaves. It must not be elected once it
+// or the remaining members have applied the removal, because it could not then get a majority.
 
 import type { LogRecord } from '../../../runtime/sim/index.js'
 

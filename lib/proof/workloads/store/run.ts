@@ -1,5 +1,5 @@
-// Store run: members of a store, clients and watchers, a nemesis; then peace, first for a majority if the seed says so, in which
-// all must find their way back; then the verdict.
+// Runs store members with clients, watchers and a nemesis. The faults then end, in some seeds first for only a majority, and all members
+// must recover. Finally the history is checked.
 
 import { storePorts } from '../../../io/simulated/index.js'
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
@@ -34,7 +34,7 @@ const quietMs = 1000 // For watchers to catch up once their members have.
 const pollMs = 200
 const probeTimeoutMs = 1000
 const allClients = 'observer'
-const readersShare = 0.5 // Of operations, where there are readers.
+const readersShare = 0.5 // The readers' share of operations, if there are readers.
 
 export class StoreRun {
   readonly #plan: StorePlan
@@ -330,7 +330,7 @@ export class StoreRun {
     const removed = [...(this.#mover?.removals.all() ?? [])]
     this.#world.runUntil(() => removed.every(member => !this.#world.lives(member)), this.#world.nowMs + this.#plan.recoveryMs)
     for (const member of removed.filter(member => this.#world.lives(member))) {
-      this.#violations.push(violation(guarantees.removedStops, `${member} still runs ${this.#world.nowMs} ms after the beginning`))
+      this.#violations.push(violation(guarantees.removedStops, `${member} is still running ${this.#world.nowMs} ms after the start`))
     }
   }
 
@@ -358,7 +358,7 @@ export class StoreRun {
       let last = ''
       for (;;) {
         if (this.#world.nowMs >= limitMs) {
-          this.#violations.push(violation(guarantee, `${member} takes no write after ${this.#plan.recoveryMs} ms: ${last}`))
+          this.#violations.push(violation(guarantee, `${member} accepts no writes after ${this.#plan.recoveryMs} ms: ${last}`))
           return false
         }
         const put = { type: 'put', key: `${keyPrefix}probe`, value: new TextEncoder().encode(`${member} ${this.#world.nowMs}`) } as const
@@ -389,7 +389,7 @@ export class StoreRun {
     return this.#members.flatMap(member => {
       const answer = this.#world.client.call(member as Ref<StoreMemberProtocol>, quietMs, 'hash', { revision: 0 })
       if (answer.ok) return [{ member, ...answer.value }]
-      this.#violations.push(violation(guarantees.recovery, `${member} does not tell its hash: ${answer.error.detail}`))
+      this.#violations.push(violation(guarantees.recovery, `${member} did not return its hash: ${answer.error.detail}`))
       return []
     })
   }

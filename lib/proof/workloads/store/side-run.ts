@@ -1,4 +1,4 @@
-// Side run: the part of a run of the store that is about more than keys: who else asks, and what came of it.
+// The interface for a part of a store run that goes beyond keys, with its own clients and checks.
 
 import type { Injection, Pending } from '../../../runtime/sim/index.js'
 import type { LeaderFact, Violation } from '../../check/index.js'

@@ -1,4 +1,4 @@
-// txn: transactions of several keys and compare-and-swap, by many clients on few keys, so that they meet.
+// The `txn` workload runs multi-key transactions and compare-and-swap, with many clients on few keys so that they conflict.
 
 import { between, pick, sometimes } from '../draw.js'
 import { storeWorkload } from './workload.js'

@@ -1,11 +1,11 @@
-// watch: many watchers of every sort, narrow and whole, slow, roaming, resuming, behind compactions; few who write.
+// The `watch` workload has few writers and many watchers: narrow, wide, slow, roaming, resuming, and behind compactions.
 
 import { between, pick, sometimes } from '../draw.js'
 import { storeWorkload } from './workload.js'
 
 export const watch = storeWorkload({
   name: 'watch',
-  what: 'many watchers of a store: narrow, whole, slow, roaming, resuming, behind compactions; light writers',
+  what: 'many watchers of a store: narrow, wide, slow, roaming, resuming, behind compactions; light writers',
   demand: random => ({
     clients: between(random, 1, 4),
     readers: 0,

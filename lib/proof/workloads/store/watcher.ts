@@ -1,4 +1,4 @@
-// Store watcher: watches, and when its stream ends goes on from the last revision it was sent, at another member if it roams.
+// A client that watches the store. When its stream ends it resumes from the last revision, on another member if it roams.
 
 import { type Flow, open, sleep } from '../../../runtime/actor/index.js'
 import type { Random } from '../../../runtime/std/index.js'

@@ -1,4 +1,4 @@
-// Store workload: what a workload on the store is: what it asks of it, and which events it is for. All else is shared.
+// Builds a store workload from its requests and the events that it should exercise. Everything else is shared.
 
 import { crc32c, type Random } from '../../../runtime/std/index.js'
 import type { Run, RunListener, RunOptions, StoreCast } from '../run.js'

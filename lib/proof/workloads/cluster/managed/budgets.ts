@@ -1,4 +1,4 @@
-// How many pods of a deployment or a stateful set evictions have to leave.
+// PodDisruptionBudgets, which limit the evictions from a Deployment or StatefulSet.
 
 import { resources } from '../../../../kubernetes/client/index.js'
 import type { PodDisruptionBudget } from '../../../../kubernetes/kinds/index.js'

@@ -1,4 +1,4 @@
-// Claims, and volumes that are there before any of them: whoever comes first gets one, and nobody else does.
+// PersistentVolumeClaims that compete for volumes that already exist. Each volume goes to the first claim only.
 
 import { resources } from '../../../../kubernetes/client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../kubernetes/kinds/index.js'

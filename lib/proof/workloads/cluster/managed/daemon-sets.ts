@@ -1,4 +1,4 @@
-// A pod on every node.
+// DaemonSets, which must run a pod on every node.
 
 import { resources } from '../../../../kubernetes/client/index.js'
 import type { DaemonSet } from '../../../../kubernetes/kinds/index.js'

@@ -1,4 +1,4 @@
-// What users leave to controllers besides deployments. A new kind is one file and one line here.
+// The kinds other than Deployments that users create and controllers manage. To add a kind, add one file and one line here.
 
 import type { ApiObject } from '../../../../kubernetes/object/index.js'
 import { budgets } from './budgets.js'
@@ -20,14 +20,14 @@ export const managedKinds: readonly ManagedKind[] = [
   kept(claims)
 ]
 
-/** Of each kind the objects there are, in the order of `managedKinds`. */
+/** The existing objects of each kind, in the order of `managedKinds`. */
 export type KeptObjects = readonly (readonly ApiObject[])[]
 
 /** Empty: everything is as asked for. */
 export const managedMissing = (kept: KeptObjects, calm: Calm): string[] =>
   managedKinds.flatMap((one, at) => ofOne(one, kept[at] ?? []).flatMap(object => one.missing(object, calm)))
 
-/** Of several that are of one kind each looks after those it names. */
+/** Several entries may share a kind, so each takes only the objects that end in its name. */
 const ofOne = ({ name }: ManagedKind, objects: readonly ApiObject[]): readonly ApiObject[] =>
   objects.filter(({ metadata }) => metadata.name?.endsWith(`-${name}`))
 

@@ -1,4 +1,4 @@
-// Work that ends: one that stays, and one that goes some seconds after it is over.
+// Two Jobs: one that is kept, and one that is deleted a few seconds after it finishes.
 
 import { resources } from '../../../../kubernetes/client/index.js'
 import type { Job } from '../../../../kubernetes/kinds/index.js'

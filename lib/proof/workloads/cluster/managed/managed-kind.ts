@@ -1,4 +1,4 @@
-// ManagedKind: a kind that users leave to its controller: what they ask for, and what there has to be once all is calm. Pure.
+// Describes a kind that a controller manages: what users create, and what must exist once the cluster has settled.
 
 import type { Resource } from '../../../../kubernetes/client/index.js'
 import type { Node, PersistentVolume, Pod } from '../../../../kubernetes/kinds/index.js'

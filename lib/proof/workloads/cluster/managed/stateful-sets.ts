@@ -1,4 +1,4 @@
-// Pods with names; some with a claim each, which outlives them.
+// StatefulSets, some of which give each pod a claim that outlives it.
 
 import { resources } from '../../../../kubernetes/client/index.js'
 import type { StatefulSet } from '../../../../kubernetes/kinds/index.js'

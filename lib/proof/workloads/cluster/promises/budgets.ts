@@ -1,8 +1,8 @@
-// Budgets: evictions never take more pods than a PodDisruptionBudget can spare.
+// Checks that evictions never take more pods than a PodDisruptionBudget allows.
 //
-// The controller says how many that are, by a view of the pods that may be old; what was evicted since then must be taken off. So whatever it
-// says must be true of some state of the pods, none older than that of what it said before, without the pods that were evicted by then.
-// And each eviction takes one off, in a transaction of its own.
+// The controller computes the allowance from a possibly stale view of the pods, and must subtract the evictions since then. So each value
+// must be true for some state of the pods, no older than the state behind its previous value, without the pods evicted by then. Each
+// eviction also decrements the allowance in its own transaction.
 
 import type { Pod, PodDisruptionBudget } from '../../../../kubernetes/kinds/index.js'
 import { isConditionTrue, matchesLabels, parseTime, selectorOf } from '../../../../kubernetes/object/index.js'
@@ -10,7 +10,7 @@ import { getOwn } from '../../../../runtime/std/index.js'
 import type { RunViolation } from '../../run.js'
 import { type Changes, type Keeping, violationsMax } from './promise.js'
 
-export const spared = 'evictions leave as many healthy pods as their budget asks for'
+export const spared = 'evictions leave as many healthy pods as their budget requires'
 
 /** An eviction that came to nothing for so long is forgotten, as upstream. */
 const confirmedWithinMs = 120_000
@@ -66,7 +66,7 @@ function judge(
     if (!isTrue)
       violations.push({
         guarantee: spared,
-        excerpt: `${key} at ${revision}: ${disruptionsAllowed} to spare, of ${healthy} healthy pods that ${state.spec.minAvailable} shall be of`
+        excerpt: `${key} at ${revision}: ${disruptionsAllowed} to spare, with ${healthy} healthy pods and minAvailable ${state.spec.minAvailable}`
       })
   }
   return violations

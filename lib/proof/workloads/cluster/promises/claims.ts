@@ -1,4 +1,4 @@
-// Claims: a volume has one claim, and a claim one volume, for as long as both are there.
+// Checks that a volume is bound to one claim, and a claim to one volume, for as long as both exist.
 
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../kubernetes/kinds/index.js'
 import type { RunViolation } from '../../run.js'
@@ -20,7 +20,7 @@ export const keepClaims: Keeping = history => {
     if (before !== volumeName) say(`${key} at ${revision}: ${before}, then ${volumeName}`)
     volumeOf.set(uid, volumeName)
     const other = claimOf.get(volumeName) ?? key
-    if (other !== key) say(`${volumeName} at ${revision}: of ${other}, and of ${key}`)
+    if (other !== key) say(`${volumeName} at ${revision}: used by ${other} and by ${key}`)
     claimOf.set(volumeName, key)
   }
   const holder = new Map<string, string>() // By uid of the volume, the uid of the claim that it was bound to.

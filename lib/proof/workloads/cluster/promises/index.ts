@@ -1,4 +1,4 @@
-// Promises of a whole cluster, beside those of its API (lib/proof/check/api). A new one is one function in a file here, and one line.
+// The cluster guarantees that are checked on the store's history. To add one, write a function in this folder and add one line here.
 
 import type { RunViolation } from '../../run.js'
 import { checkQuotas } from '../laws.js'

@@ -1,4 +1,4 @@
-// Jobs: each pod counts once, and who is to stay for some seconds does.
+// Checks that a Job counts each pod once, and that a finished Job is kept for its TTL.
 
 import type { Job, Pod } from '../../../../kubernetes/kinds/index.js'
 import { controllerOf, findCondition, parseTime } from '../../../../kubernetes/object/index.js'
@@ -6,8 +6,8 @@ import type { RunViolation } from '../../run.js'
 import { completions, isComplete } from '../managed/index.js'
 import { type Keeping, violationsMax } from './promise.js'
 
-export const countedOnce = 'a job counts each pod that succeeded once, and is complete when enough have'
-export const lingers = 'a job that is over stays for as long as it says'
+export const countedOnce = 'a job counts each succeeded pod once, and completes when enough pods have succeeded'
+export const lingers = 'a finished job is kept for its ttlSecondsAfterFinished'
 
 export const keepCounts: Keeping = history => {
   const succeeded = new Map<string, Set<string>>() // By uid of the Job: uids of pods.
@@ -40,7 +40,7 @@ export const keepLingering: Keeping = history => {
     const end = ['Complete', 'Failed'].map(type => findCondition(job.status?.conditions, type)).find(one => one?.status === 'True')
     const staysMs = end === undefined ? Number.POSITIVE_INFINITY : (parseTime(end.lastTransitionTime ?? '') ?? 0) + seconds * 1000
     if ((parseTime(deletionTimestamp) ?? 0) >= staysMs || violations.length >= violationsMax) continue
-    const excerpt = `${key} at ${revision}: over at ${end?.lastTransitionTime}, to stay ${seconds} s, deleted at ${deletionTimestamp}`
+    const excerpt = `${key} at ${revision}: finished at ${end?.lastTransitionTime}, TTL ${seconds} s, deleted at ${deletionTimestamp}`
     violations.push({ guarantee: lingers, excerpt })
   }
   return violations

@@ -1,10 +1,10 @@
-// Owners: the garbage collector takes nothing whose owner lives.
+// Checks that the garbage collector never deletes an object whose owner exists.
 
 import type { ApiObject, OwnerReference } from '../../../../kubernetes/object/index.js'
 import type { RunViolation } from '../../run.js'
 import { type Keeping, violationsMax } from './promise.js'
 
-export const owned = 'nothing is deleted whose owner lives'
+export const owned = 'an object is never garbage collected while its owner exists'
 
 /** What users make with owners, and only the garbage collector deletes. Their owners are config maps. */
 const collected = ['secrets', 'namespaces']

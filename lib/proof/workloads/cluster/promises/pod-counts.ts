@@ -1,17 +1,17 @@
-// Pod counts: no controller makes more pods than were asked for. What upstream's expectations are for.
+// Checks that no controller creates more pods than requested, which is the purpose of upstream's expectations.
 //
-// A creation is made on a view in which every creation before it is seen, so pods that live are never more than the most that was asked for, however
-// old the view is. Not counted is what a view cannot show: a creation in doubt; and a pod of a namesake that was before, which may be taken
-// for one that was awaited.
+// A controller creates a pod only once it has seen all its earlier creations, so live pods never exceed the highest requested count,
+// however stale its view. Two things that a view cannot show are not counted: creations with an unknown outcome, and pods of an earlier
+// owner with the same name, which may be mistaken for awaited ones.
 
 import type { DaemonSet, Job, Pod, ReplicaSet } from '../../../../kubernetes/kinds/index.js'
 import { type ApiObject, controllerOf } from '../../../../kubernetes/object/index.js'
 import type { RunViolation } from '../../run.js'
 import { type Changes, type ControllerFacts, type Keeping, violationsMax } from './promise.js'
 
-export const asMany = 'a replica set never has more pods than were asked for, creations in doubt aside'
-export const onePerNode = 'a daemon set never has two pods on a node, creations in doubt aside'
-export const inParallel = 'a job never has more pods at once than it may, creations in doubt aside'
+export const asMany = 'a replica set never has more pods than requested, except for creations with an unknown outcome'
+export const onePerNode = 'a daemon set never has two pods on a node, except for creations with an unknown outcome'
+export const inParallel = 'a job never exceeds its parallelism, except for creations with an unknown outcome'
 
 interface Rule<T extends ApiObject> {
   readonly kind: string
@@ -68,9 +68,9 @@ function count<T extends ApiObject>(
   const mostOf = new Map<string, number>() // By uid of the owner, the most so far; revisions of both kinds are of one order.
   const owners = history.objects<T>(plural)
   let at = 0
-  const live = new Map<string, string>() // Of a pod's key, its owner's uid and its place.
+  const live = new Map<string, string>() // By pod key: its owner's uid and its place.
   const made = new Map<string, Map<string, number>>() // By name of the owner and by uid: pods there ever were.
-  const counts = new Map<string, number>() // Of the live, by owner and place.
+  const counts = new Map<string, number>() // Live pods, by owner and place.
   for (const { key, revision, state: pod } of history.objects<Pod>('pods')) {
     if (revision > until) break
     for (let next = owners[at]; next !== undefined && next.revision <= revision; next = owners[++at]) {
@@ -92,7 +92,7 @@ function count<T extends ApiObject>(
     const namesakes = [...ofName].reduce((sum, [uid, pods]) => (uid === owner.uid ? sum : sum + pods), 0)
     const most = (mostOf.get(owner.uid) ?? 0) + (inDoubt.get(name) ?? 0) + namesakes
     if ((counts.get(group) ?? 0) > most && violations.length < violationsMax)
-      violations.push({ guarantee, excerpt: `${key} at ${revision}: ${counts.get(group)} pods of ${name}, asked for: ${most}` })
+      violations.push({ guarantee, excerpt: `${key} at ${revision}: ${counts.get(group)} pods of ${name}, requested: ${most}` })
   }
   return violations
 }

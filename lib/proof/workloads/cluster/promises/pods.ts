@@ -1,4 +1,4 @@
-// Pods: where they run, and when they may be gone.
+// Checks where pods are bound, and when they may be deleted.
 
 import type { Node, Pod } from '../../../../kubernetes/kinds/index.js'
 import { controllerOf } from '../../../../kubernetes/object/index.js'
@@ -7,11 +7,11 @@ import { type Keeping, violationsMax } from './promise.js'
 
 export const boundOnce = 'a pod is bound to one node, once'
 export const onlyOrphans = 'a pod is collected as an orphan only if its node is gone'
-export const oneOfName = 'a pod of a stateful set is gone only once its containers have ended, or its node is gone'
+export const oneOfName = 'a stateful set’s pod is removed only after its containers have stopped or its node is gone'
 
 export const keepBound: Keeping = history => {
   const violations: RunViolation[] = []
-  const nodes = new Map<string, string>() // Of a pod, by uid.
+  const nodes = new Map<string, string>() // By pod uid.
   for (const { key, state: pod } of history.objects<Pod>('pods')) {
     if (pod === undefined) continue
     const uid = pod.metadata.uid ?? ''
@@ -42,7 +42,7 @@ export const keepNames: Keeping = history => {
     else last.set(key, pod)
     const isNodeThere = nodes.has(`minions/${(pod ?? before)?.spec.nodeName}`)
     const isOrphan = pod?.status?.conditions?.some(({ reason }) => reason === 'DeletionByPodGC')
-    if (isOrphan && isNodeThere) say(onlyOrphans, `${key} at ${revision}: ${pod?.spec.nodeName} is there`)
+    if (isOrphan && isNodeThere) say(onlyOrphans, `${key} at ${revision}: ${pod?.spec.nodeName} still exists`)
     if (pod !== undefined || before === undefined || !isNodeThere || controllerOf(before)?.kind !== 'StatefulSet') continue
     const runs = before.status?.containerStatuses?.find(({ state }) => state?.running !== undefined)
     if (runs !== undefined) say(oneOfName, `${key} at ${revision}: ${runs.name} runs on ${before.spec.nodeName}`)

@@ -1,4 +1,4 @@
-// Promise: what no history of a cluster may show, whatever breaks. Pure: the store's changes in, violations out.
+// The type of a cluster guarantee's check: a pure function from the store's changes to violations.
 
 import type { RunViolation } from '../../run.js'
 import type { ClusterHistory } from '../history.js'
@@ -15,5 +15,5 @@ export interface ControllerFacts {
 
 export type Keeping = (history: Changes, facts: ControllerFacts) => readonly RunViolation[]
 
-/** Of one promise the first few say it all. */
+/** Per guarantee. The first few violations are enough. */
 export const violationsMax = 10

@@ -1,4 +1,4 @@
-// Services: no two have one address, nor one port of the nodes.
+// Checks that no two Services share an address or a node port.
 
 import type { Service } from '../../../../kubernetes/kinds/index.js'
 import type { RunViolation } from '../../run.js'
@@ -17,7 +17,7 @@ export const keepAddresses: Keeping = history => {
     for (const address of addresses) {
       const other = holders.get(address)
       if (other !== undefined && violations.length < violationsMax)
-        violations.push({ guarantee: ownAddress, excerpt: `${address} at ${revision}: of ${other}, and of ${key}` })
+        violations.push({ guarantee: ownAddress, excerpt: `${address} at ${revision}: used by ${other} and by ${key}` })
       holders.set(address, key)
     }
   }
