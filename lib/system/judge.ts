@@ -31,7 +31,7 @@ export const rulesKept = 'the rules of actors'
 const brokenPrefix = 'failed: ' // Starts the reason that the dispatcher gives when an actor throws.
 const none: ActorFacts = Object.freeze({})
 const nothingChecked =
-  'nothing was checked: add `always` or `eventually` invariants on facts that actors show, or `record` client requests that succeed'
+  'nothing was checked: give the system `always` or `eventually` over what its actors show, or have clients `record` requests that succeed'
 
 /** After the healing. */
 interface Settling {

@@ -1,8 +1,8 @@
 // Generates docs/contributing/zoo.md.
 
 import type { Animal } from './animal.js'
-import { zoo } from './index.js'
 import { habitats } from './habitats.js'
+import { zoo } from './index.js'
 
 const lineOf = ({ name, modelledOn, habitat, caught, seedsMax, caughtBy }: Animal): string =>
   `| ${[name, modelledOn, habitat, `${caught.seeds} of ${caught.of}`, String(seedsMax), caughtBy.join('; ')].join(' | ')} |`

@@ -35,7 +35,7 @@ const pollMs = 250
 /** With so many the users of a round stop: what is kept of it stays below some hundred megabytes. */
 const operationsMax = 60_000
 
-export const convergence = 'after all faults end, the cluster reaches its desired state'
+export const convergence = 'once all faults have ended, the cluster becomes what was asked for'
 
 export class Round {
   readonly recorder: ApiRecorder

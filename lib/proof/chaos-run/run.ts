@@ -34,7 +34,7 @@ const lookEveryMs = 500
 const answersBeforeMs = 5_000
 const answersAfterMs = 60_000
 
-const serving = 'a Service that responded before the faults responds after them'
+const serving = 'a Service that answered before answers afterwards'
 
 export class LiveRun {
   readonly violations: { readonly guarantee: string; readonly excerpt: string }[] = []

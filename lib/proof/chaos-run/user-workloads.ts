@@ -5,7 +5,7 @@ import { itemsOf, type Problem, workloadProblem } from '../../kubernetes/health/
 import { ObjectReader } from './object-reader.js'
 import { statusOf, type Target } from './target.js'
 
-export const wholeness = 'Deployments and StatefulSets that were healthy before the faults recover'
+export const wholeness = 'Deployments and StatefulSets that were whole before are whole afterwards'
 
 const judged = new Set(['Deployment', 'StatefulSet'])
 const recoveryMs = 120_000

@@ -40,5 +40,5 @@ t.test('changes in doubt are followed, in whatever order they took effect', asyn
   t.strictSame(checkAuth(history(['r1', 'r4', 'r7', 'r8'])), { violations: [], unknown: undefined, doubtsResolved: 9 })
   const { violations, unknown } = checkAuth(history(['r1', 'r4', 'x']))
   t.equal(unknown, undefined)
-  t.match(violations, [{ guarantee: /^a response about users and roles/, excerpt: /"type":"roles"/ }])
+  t.match(violations, [{ guarantee: /^what is told of users and roles/, excerpt: /"type":"roles"/ }])
 })

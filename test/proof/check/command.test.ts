@@ -16,11 +16,11 @@ const isLong = process.env.KABUKI_LONG !== undefined
 t.test('the exit code is the verdict', async t => {
   const cases: [file: string, code: number, says: RegExp][] = [
     ['store-good.jsonl', 0, /^passed: 6 operations, 1 watches\n$/],
-    ['watch-back-in-time.jsonl', 1, /unique: a watch delivers each event only once[\s\S]*the smallest history found[\s\S]*"partial":true/],
+    ['watch-back-in-time.jsonl', 1, /unique: a watch sees an event once[\s\S]*the smallest history found[\s\S]*"partial":true/],
     ['register-new-old-inversion.jsonl', 1, /^violated: 4 operations[\s\S]*takes effect at one instant/],
     ['api-counter-good.jsonl', 0, /^passed: 3 operations\n$/],
-    ['api-stale-read.jsonl', 1, /^violated: 3 operations\n\na read without a resourceVersion reflects everything/],
-    ['lease-ends-before-its-time.jsonl', 1, /^violated: 7 operations[\s\S]*a lease lasts for its TTL[\s\S]*\(4 lines, as a file/],
+    ['api-stale-read.jsonl', 1, /^violated: 3 operations\n\na read without a resourceVersion sees everything/],
+    ['lease-ends-before-its-time.jsonl', 1, /^violated: 7 operations[\s\S]*a lease lives for its time[\s\S]*\(4 lines, as a file/],
     // To search up to the bound takes half a minute: `npm run test:long`.
     ...(isLong ? ([['store-odd-puts-unknown.jsonl', 3, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]] as const) : [])
   ]

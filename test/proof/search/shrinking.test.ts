@@ -24,7 +24,7 @@ t.test('a member that answers reads from its own state once it has been started 
   const [result] = failing
   if (result === undefined) return
   const broken = result.violations[0]?.guarantee
-  t.match(broken, /at least as new as every response/)
+  t.match(broken, /at least as new as every answer/)
   const whole = { workload, seed: result.seed, options: { forMs } } as const
   const told: number[] = []
   const small = await shrunk(here, module, { case: whole, result }, runsMax, runs => void told.push(runs))

@@ -67,7 +67,7 @@ t.test('a replica set never has more pods than were asked for', async t => {
   }
 })
 
-t.test('an object is never garbage collected while its owner exists', async t => {
+t.test('nothing is deleted whose owner lives', async t => {
   const right = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'o' }
   const dying = { deletionTimestamp: 'now', finalizers: ['foregroundDeletion'] }
   const table: [string, owner: object | undefined, reference: object, broken: boolean, namespace?: string | undefined][] = [
@@ -110,7 +110,7 @@ t.test('an object is never garbage collected while its owner exists', async t =>
   }
 })
 
-t.test('objects are never created beyond their quota', async t => {
+t.test('what a quota counts is never created beyond what it allows', async t => {
   const secret = (name: string) => ({ key: `secrets/default/${name}`, state: { metadata: { name } } })
   const quota = (used: number) => ({
     key: 'resourcequotas/default/few',
@@ -245,7 +245,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
       ['pods/default/a', { ...bound, status: runs }],
       ['pods/default/a', undefined]
     ],
-    /containers have stopped/
+    /containers have ended/
   ],
   [
     'with its node',
@@ -289,7 +289,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
       ['jobs/default/j', over(5)],
       ['jobs/default/j', over(5, '2026-01-01T00:00:14Z')]
     ],
-    /is kept for its ttlSecondsAfterFinished/
+    /stays for as long/
   ],
   ['an eviction is charged', evicted, undefined],
   ['twice for one', [...twoHealthy, ['poddisruptionbudgets/default/k', budget(1, 'a')]], /as many healthy pods/],

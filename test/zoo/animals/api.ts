@@ -17,9 +17,9 @@ export const apiAnimals: readonly Animal[] = [
     caught: { seeds: 20, of: 20 },
     seedsMax: 10,
     caughtBy: [
-      'after all faults end, the cluster reaches its desired state',
-      'a list followed by a watch misses no change',
-      'a read without a resourceVersion reflects everything that any client saw before the read was sent'
+      'once all faults have ended, the cluster becomes what was asked for',
+      'a list and the watch from it miss nothing',
+      'a read without a resourceVersion sees everything that anybody was told of before it was asked for'
     ]
   },
   {
@@ -31,8 +31,8 @@ export const apiAnimals: readonly Animal[] = [
     caught: { seeds: 3, of: 6 },
     seedsMax: 20,
     caughtBy: [
-      'after all faults end, the cluster reaches its desired state',
-      'once a majority of store members has healed, the cluster reaches its desired state, even without the others'
+      'once all faults have ended, the cluster becomes what was asked for',
+      'once a majority of the stores has healed, the cluster becomes what was asked for, whatever the others do'
     ]
   },
   {
@@ -45,9 +45,9 @@ export const apiAnimals: readonly Animal[] = [
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
     caughtBy: [
-      'all clients see the same state of an object at a given resourceVersion',
-      'a watch delivers each change only once',
-      'a watch delivers changes in resourceVersion order, starting after the requested version'
+      'an object at one resourceVersion is one state, whoever is shown it',
+      'a watch tells a change once',
+      'a watch tells changes in the order of their resourceVersions, from the one it was given on'
     ]
   },
   {
@@ -65,9 +65,9 @@ export const apiAnimals: readonly Animal[] = [
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
     caughtBy: [
-      'a list followed by a watch misses no change',
-      'after all faults end, the cluster reaches its desired state',
-      'a watch sends a bookmark only after all changes up to its resourceVersion'
+      'a list and the watch from it miss nothing',
+      'once all faults have ended, the cluster becomes what was asked for',
+      'nothing at or before a bookmark’s resourceVersion is still to come'
     ]
   },
   {
@@ -81,7 +81,7 @@ export const apiAnimals: readonly Animal[] = [
     habitat: 'apiservers',
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
-    caughtBy: ['a list followed by a watch misses no change', 'an open watch catches up when there are no faults']
+    caughtBy: ['a list and the watch from it miss nothing', 'a watch that is open while nothing fails catches up']
   },
   {
     name: 'a watch that resumes repeats the last event',
@@ -94,9 +94,9 @@ export const apiAnimals: readonly Animal[] = [
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
     caughtBy: [
-      'a watch delivers each change only once',
-      'a watch delivers changes in resourceVersion order, starting after the requested version',
-      'an open watch catches up when there are no faults'
+      'a watch tells a change once',
+      'a watch tells changes in the order of their resourceVersions, from the one it was given on',
+      'a watch that is open while nothing fails catches up'
     ]
   },
   {
@@ -107,7 +107,10 @@ export const apiAnimals: readonly Animal[] = [
     habitat: 'apiservers',
     caught: { seeds: 3, of: 6 },
     seedsMax: 20,
-    caughtBy: ['every change to an object comes from a request that was not rejected', 'an open watch catches up when there are no faults']
+    caughtBy: [
+      'every change of an object is one that somebody asked for and was not refused',
+      'a watch that is open while nothing fails catches up'
+    ]
   },
   {
     name: 'a read of the newest state asks only the cache',
@@ -123,8 +126,8 @@ export const apiAnimals: readonly Animal[] = [
     caught: { seeds: 5, of: 6 },
     seedsMax: 12,
     caughtBy: [
-      'a read without a resourceVersion reflects everything that any client saw before the read was sent',
-      'a client’s consistent reads never go back in time'
+      'a read without a resourceVersion sees everything that anybody was told of before it was asked for',
+      'for one client, consistent reads never go back'
     ]
   },
   {
@@ -142,8 +145,8 @@ export const apiAnimals: readonly Animal[] = [
     caught: { seeds: 6, of: 10 },
     seedsMax: 10,
     caughtBy: [
-      'a read without a resourceVersion reflects everything that any client saw before the read was sent',
-      'a client’s consistent reads never go back in time'
+      'a read without a resourceVersion sees everything that anybody was told of before it was asked for',
+      'for one client, consistent reads never go back'
     ]
   },
   {
@@ -157,9 +160,9 @@ export const apiAnimals: readonly Animal[] = [
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
     caughtBy: [
-      'a write gets a higher resourceVersion than any seen before it was sent',
-      'a watch sends a bookmark only after all changes up to its resourceVersion',
-      'a read without a resourceVersion reflects everything that any client saw before the read was sent'
+      'a write has a resourceVersion above all that were seen before it was asked for',
+      'nothing at or before a bookmark’s resourceVersion is still to come',
+      'a read without a resourceVersion sees everything that anybody was told of before it was asked for'
     ]
   },
   {
@@ -176,8 +179,8 @@ export const apiAnimals: readonly Animal[] = [
     caught: { seeds: 6, of: 12 },
     seedsMax: 20,
     caughtBy: [
-      'a list contains exactly the objects that existed at its resourceVersion, each once',
-      'an open watch catches up when there are no faults'
+      'a list is what there was at its resourceVersion: all of it, once, and nothing else',
+      'a watch that is open while nothing fails catches up'
     ]
   },
   {
@@ -194,7 +197,7 @@ export const apiAnimals: readonly Animal[] = [
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,
     caughtBy: [
-      'an increment never overwrites an earlier increment',
+      'an increment adds to all increments before it',
       'an update that names a resourceVersion succeeds only on the object at that resourceVersion',
       'a write takes effect at most once'
     ]
@@ -208,7 +211,7 @@ export const apiAnimals: readonly Animal[] = [
     habitat: 'sharers',
     caught: { seeds: 10, of: 10 },
     seedsMax: 10,
-    caughtBy: ['a write that names a uid succeeds only on the object with that uid']
+    caughtBy: ['a write that names a uid succeeds only on the object of that uid']
   },
   {
     name: 'a deletion takes an object that was changed meanwhile',

@@ -2,14 +2,14 @@
 
 import type { Animal } from '../animal.js'
 
-const write = 'a write succeeds only if its caller has permission when it takes effect'
-const read = 'a linearizable read returns only keys that its caller may read when it takes effect'
-const told = 'a response about users and roles reflects exactly the changes up to its auth revision'
-const same = 'members at the same auth revision have the same users and roles'
-const nobody = 'anonymous requests are rejected while auth is on, and all requests are allowed while it is off'
-const revision = 'the auth revision increases by one with each change, and never decreases'
-const token = 'a token stops working once its user’s password changes, the user is deleted, or auth is turned off'
-const allowed = 'a caller that has permission throughout a request is not denied'
+const write = 'a write is done only if its caller may write there when it takes effect'
+const read = 'a linearizable read tells only what its caller may read when it takes effect'
+const told = 'what is told of users and roles is what the changes up to that auth revision made of them'
+const same = 'members that are at one auth revision hold the same users and roles'
+const nobody = 'while auth is on, who shows nothing is let in nowhere; while it is off, everybody is'
+const revision = 'the auth revision never goes back, and grows by one with each change'
+const token = 'a token is good for nothing once its user has another password or is gone, or auth was turned off'
+const allowed = 'who has the permission all the while is not denied it'
 
 export const authAnimals: readonly Animal[] = [
   {
@@ -58,7 +58,7 @@ export const authAnimals: readonly Animal[] = [
     habitat: 'rights',
     caught: { seeds: 16, of: 20 },
     seedsMax: 7,
-    caughtBy: [write, read, allowed, 'a serializable read returns only keys that its caller was allowed to read at some earlier time']
+    caughtBy: [write, read, allowed, 'a serializable read tells only what its caller may have read at some time before']
   },
   {
     name: 'a token survives another password',

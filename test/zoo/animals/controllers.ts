@@ -34,8 +34,8 @@ export const controllerAnimals: readonly Animal[] = [
     caught: { seeds: 8, of: 12 },
     seedsMax: 10,
     caughtBy: [
-      'after all faults end, an informer’s cache and handlers match the store',
-      'after all faults end, the cluster reaches its desired state'
+      'once all faults have ended, what an informer holds and has told its handlers is what there is',
+      'once all faults have ended, the cluster becomes what was asked for'
     ]
   },
   {
@@ -47,7 +47,7 @@ export const controllerAnimals: readonly Animal[] = [
     habitat: 'holders',
     caught: { seeds: 7, of: 8 },
     seedsMax: 10,
-    caughtBy: ['an informer delivers each change of an object to its handlers once, in order']
+    caughtBy: ['an informer tells its handlers of the changes of an object in their order, each once']
   },
   {
     name: 'a controller forgets what it has just created',
@@ -57,7 +57,7 @@ export const controllerAnimals: readonly Animal[] = [
     habitat: 'rollouts',
     caught: { seeds: 5, of: 18 },
     seedsMax: 20,
-    caughtBy: ['a replica set never has more pods than requested, except for creations with an unknown outcome']
+    caughtBy: ['a replica set never has more pods than were asked for, creations in doubt aside']
   },
   {
     name: 'a pod that is bound is bound again',
@@ -78,7 +78,7 @@ export const controllerAnimals: readonly Animal[] = [
     habitat: 'owners',
     caught: { seeds: 10, of: 10 },
     seedsMax: 10,
-    caughtBy: ['an object is never garbage collected while its owner exists']
+    caughtBy: ['nothing is deleted whose owner lives']
   },
   {
     name: 'the garbage collector waits until it has listed every kind',
@@ -89,6 +89,6 @@ export const controllerAnimals: readonly Animal[] = [
     habitat: 'definitions',
     caught: { seeds: 6, of: 8 },
     seedsMax: 10,
-    caughtBy: ['after all faults end, the cluster reaches its desired state']
+    caughtBy: ['once all faults have ended, the cluster becomes what was asked for']
   }
 ]

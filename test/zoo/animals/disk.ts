@@ -28,7 +28,7 @@ export const diskAnimals: readonly Animal[] = [
     habitat: 'disks',
     caught: { seeds: 12, of: 20 },
     seedsMax: 13,
-    caughtBy: ['a log is reported as damaged only if its disk was corrupted']
+    caughtBy: ['a log is found damaged only where its disk decayed']
   },
   {
     name: 'the bytes of a snapshot are not checked',
@@ -38,7 +38,7 @@ export const diskAnimals: readonly Animal[] = [
     habitat: 'decay',
     caught: { seeds: 8, of: 60 },
     seedsMax: 38,
-    caughtBy: ['members that have caught up have identical state', 'no member fails with an internal error']
+    caughtBy: ['members that caught up hold equal states', 'no member fails by a fault of its own']
   },
   {
     name: 'a full disk acknowledges what it does not save',
@@ -51,7 +51,7 @@ export const diskAnimals: readonly Animal[] = [
     habitat: 'fullDisks',
     caught: { seeds: 17, of: 20 },
     seedsMax: 12,
-    caughtBy: ['a log is reported as damaged only if its disk was corrupted', 'no member fails with an internal error']
+    caughtBy: ['a log is found damaged only where its disk decayed', 'no member fails by a fault of its own']
   },
   {
     name: 'room is not counted as it is used',
@@ -61,7 +61,7 @@ export const diskAnimals: readonly Animal[] = [
     habitat: 'fullDisks',
     caught: { seeds: 18, of: 20 },
     seedsMax: 12,
-    caughtBy: ['no member fails with an internal error']
+    caughtBy: ['no member fails by a fault of its own']
   },
   {
     name: 'a disk that was full is held to be so for ever',
@@ -74,6 +74,6 @@ export const diskAnimals: readonly Animal[] = [
     habitat: 'manyFullDisks',
     caught: { seeds: 13, of: 20 },
     seedsMax: 10,
-    caughtBy: ['once a majority has healed, its members accept writes within the time limit, even without the others']
+    caughtBy: ['once a majority has healed, its members take writes again within the bound, whatever the others do']
   }
 ]

@@ -20,8 +20,8 @@ export const leaseAnimals: readonly Animal[] = [
     caught: { seeds: 2, of: 20 },
     seedsMax: 50,
     caughtBy: [
-      'unless revoked, a lease lasts for its TTL after its last acknowledged grant or renewal, allowing for clock error',
-      'a lease that was reported as gone never reappears'
+      'a lease lives for its time to live from its last acknowledged grant or renewal, less what clocks err, unless it is revoked',
+      'a lease that was told gone is never there again'
     ]
   },
   {
@@ -38,9 +38,9 @@ export const leaseAnimals: readonly Animal[] = [
     caught: { seeds: 7, of: 20 },
     seedsMax: 15,
     caughtBy: [
-      'unless revoked, a lease lasts for its TTL after its last acknowledged grant or renewal, allowing for clock error',
-      'a lease that was reported as gone never reappears',
-      'the keys reported for a lease are exactly those attached to it'
+      'a lease lives for its time to live from its last acknowledged grant or renewal, less what clocks err, unless it is revoked',
+      'a lease that was told gone is never there again',
+      'the keys that a lease is told to have are those that were attached to it'
     ]
   },
   {
@@ -52,7 +52,7 @@ export const leaseAnimals: readonly Animal[] = [
     habitat: 'checkpoints',
     caught: { seeds: 6, of: 20 },
     seedsMax: 17,
-    caughtBy: ['unless revoked, a lease lasts for its TTL after its last acknowledged grant or renewal, allowing for clock error']
+    caughtBy: ['a lease lives for its time to live from its last acknowledged grant or renewal, less what clocks err, unless it is revoked']
   },
   {
     name: 'a lease is told gone before it is',
@@ -67,7 +67,7 @@ export const leaseAnimals: readonly Animal[] = [
     habitat: 'leases',
     caught: { seeds: 6, of: 20 },
     seedsMax: 17,
-    caughtBy: ['a lease that was reported as gone never reappears', 'a lease’s keys are deleted when the lease ends']
+    caughtBy: ['a lease that was told gone is never there again', 'the keys of a lease are gone once it is']
   },
   {
     name: 'a renewal is accepted after the end',
@@ -84,7 +84,7 @@ export const leaseAnimals: readonly Animal[] = [
     habitat: 'leases',
     caught: { seeds: 9, of: 20 },
     seedsMax: 15,
-    caughtBy: ['unless revoked, a lease lasts for its TTL after its last acknowledged grant or renewal, allowing for clock error']
+    caughtBy: ['a lease lives for its time to live from its last acknowledged grant or renewal, less what clocks err, unless it is revoked']
   },
   {
     name: 'a key is left behind when its lease ends',
@@ -96,9 +96,9 @@ export const leaseAnimals: readonly Animal[] = [
     caught: { seeds: 10, of: 10 },
     seedsMax: 10,
     caughtBy: [
-      'a lease’s keys are deleted when the lease ends',
-      'a lease’s keys are deleted atomically',
-      'under a stable leader, a lease that is not renewed expires within its TTL plus the time limit'
+      'the keys of a lease are gone once it is',
+      'the keys of a lease go together',
+      'a lease that nobody renews is gone within its time to live and the bound, once one leader leads'
     ]
   }
 ]

@@ -16,9 +16,9 @@ export const logAnimals: readonly Animal[] = [
     caught: { seeds: 5, of: 20 },
     seedsMax: 29,
     caughtBy: [
-      'a log is reported as damaged only if its disk was corrupted',
-      'log matching: logs that share an entry’s index and term are identical up to that entry',
-      'every value that is read was written by a client'
+      'a log is found damaged only where its disk decayed',
+      'log matching: entries of one index and term are the same in every log, and so is all before them',
+      'whatever is seen was written by somebody'
     ]
   },
   {
@@ -30,7 +30,7 @@ export const logAnimals: readonly Animal[] = [
     habitat: 'decay',
     caught: { seeds: 12, of: 30 },
     seedsMax: 50,
-    caughtBy: ['no member fails with an internal error']
+    caughtBy: ['no member fails by a fault of its own']
   },
   {
     name: 'a log that is cut or gone counts as whole',
@@ -41,7 +41,7 @@ export const logAnimals: readonly Animal[] = [
     habitat: 'losses',
     caught: { seeds: 27, of: 30 },
     seedsMax: 10,
-    caughtBy: ['no member fails with an internal error', 'a term has at most one leader']
+    caughtBy: ['no member fails by a fault of its own', 'a term has at most one leader']
   },
   {
     name: 'the log is released before the snapshot is marked in it',
@@ -59,9 +59,9 @@ export const logAnimals: readonly Animal[] = [
     caught: { seeds: 12, of: 20 },
     seedsMax: 13,
     caughtBy: [
-      'a log is reported as damaged only if its disk was corrupted',
-      'after all faults end, every member accepts writes within the time limit',
-      'once a majority has healed, its members accept writes within the time limit, even without the others'
+      'a log is found damaged only where its disk decayed',
+      'once all faults have ended, every member takes writes again within the bound',
+      'once a majority has healed, its members take writes again within the bound, whatever the others do'
     ]
   },
   {
@@ -78,9 +78,9 @@ export const logAnimals: readonly Animal[] = [
     caught: { seeds: 10, of: 20 },
     seedsMax: 16,
     caughtBy: [
-      'a log is reported as damaged only if its disk was corrupted',
-      'after all faults end, every member accepts writes within the time limit',
-      'once a majority has healed, its members accept writes within the time limit, even without the others'
+      'a log is found damaged only where its disk decayed',
+      'once all faults have ended, every member takes writes again within the bound',
+      'once a majority has healed, its members take writes again within the bound, whatever the others do'
     ]
   }
 ]

@@ -12,7 +12,7 @@ export const managedKindAnimals: readonly Animal[] = [
     habitat: 'drains',
     caught: { seeds: 4, of: 4 },
     seedsMax: 10,
-    caughtBy: ['evictions leave as many healthy pods as their budget requires']
+    caughtBy: ['evictions leave as many healthy pods as their budget asks for']
   },
   {
     name: 'an eviction is free',
@@ -23,7 +23,7 @@ export const managedKindAnimals: readonly Animal[] = [
     habitat: 'drains',
     caught: { seeds: 4, of: 4 },
     seedsMax: 10,
-    caughtBy: ['evictions leave as many healthy pods as their budget requires']
+    caughtBy: ['evictions leave as many healthy pods as their budget asks for']
   },
   {
     name: 'a job notes a pod twice',
@@ -34,7 +34,7 @@ export const managedKindAnimals: readonly Animal[] = [
     habitat: 'works',
     caught: { seeds: 2, of: 3 },
     seedsMax: 10,
-    caughtBy: ['a job counts each succeeded pod once, and completes when enough pods have succeeded']
+    caughtBy: ['a job counts each pod that succeeded once, and is complete when enough have']
   },
   {
     name: 'a job that is over goes at once',
@@ -45,7 +45,7 @@ export const managedKindAnimals: readonly Animal[] = [
     habitat: 'works',
     caught: { seeds: 3, of: 3 },
     seedsMax: 10,
-    caughtBy: ['a finished job is kept for its ttlSecondsAfterFinished']
+    caughtBy: ['a job that is over stays for as long as it says']
   },
   {
     name: 'a job does not wait for the pods it has made',
@@ -56,7 +56,7 @@ export const managedKindAnimals: readonly Animal[] = [
     habitat: 'works',
     caught: { seeds: 1, of: 3 },
     seedsMax: 20,
-    caughtBy: ['a job never exceeds its parallelism, except for creations with an unknown outcome']
+    caughtBy: ['a job never has more pods at once than it may, creations in doubt aside']
   },
   {
     name: 'a daemon set does not wait for the pods it has made',
@@ -67,7 +67,7 @@ export const managedKindAnimals: readonly Animal[] = [
     habitat: 'works',
     caught: { seeds: 2, of: 9 },
     seedsMax: 25,
-    caughtBy: ['a daemon set never has two pods on a node, except for creations with an unknown outcome']
+    caughtBy: ['a daemon set never has two pods on a node, creations in doubt aside']
   },
   {
     name: 'pods of a node that is silent are deleted by force',
@@ -80,7 +80,7 @@ export const managedKindAnimals: readonly Animal[] = [
     habitat: 'absences',
     caught: { seeds: 3, of: 5 },
     seedsMax: 15,
-    caughtBy: ['a stateful set’s pod is removed only after its containers have stopped or its node is gone']
+    caughtBy: ['a pod of a stateful set is gone only once its containers have ended, or its node is gone']
   },
   {
     name: 'pods of nodes that are there are collected',

@@ -100,7 +100,7 @@ export const membershipAnimals: readonly Animal[] = [
     habitat: 'replacers',
     caught: { seeds: 18, of: 60 },
     seedsMax: 25,
-    caughtBy: ['no member fails with an internal error', 'after all faults end, every member accepts writes within the time limit']
+    caughtBy: ['no member fails by a fault of its own', 'once all faults have ended, every member takes writes again within the bound']
   },
   {
     name: 'a snapshot forgets the latest membership',
@@ -110,7 +110,7 @@ export const membershipAnimals: readonly Animal[] = [
     habitat: 'movers',
     caught: { seeds: 10, of: 20 },
     seedsMax: 20,
-    caughtBy: ['no member fails with an internal error', 'after all faults end, every member accepts writes within the time limit']
+    caughtBy: ['no member fails by a fault of its own', 'once all faults have ended, every member takes writes again within the bound']
   },
   {
     name: 'a member that was removed goes on, and is not told',
@@ -124,7 +124,7 @@ export const membershipAnimals: readonly Animal[] = [
     habitat: 'movers',
     caught: { seeds: 16, of: 20 },
     seedsMax: 20,
-    caughtBy: ['a removed member learns of its removal, stops, and never leads again']
+    caughtBy: ['a member that was removed hears of it, stops, and leads no more']
   },
   {
     name: 'a lease to read lasts until its leader steps down',
@@ -134,6 +134,6 @@ export const membershipAnimals: readonly Animal[] = [
     habitat: 'leaseReads',
     caught: { seeds: 2, of: 20 },
     seedsMax: 50,
-    caughtBy: ['a response is at least as new as every response returned before its request was sent']
+    caughtBy: ['an answer is at least as new as every answer given before it was asked']
   }
 ]

@@ -12,9 +12,9 @@ export const mvccAnimals: readonly Animal[] = [
     caught: { seeds: 17, of: 20 },
     seedsMax: 12,
     caughtBy: [
-      'members that have caught up have identical state',
-      'a response is at least as new as every response returned before its request was sent',
-      'atomic: a watch delivers all events of a revision together'
+      'members that caught up hold equal states',
+      'an answer is at least as new as every answer given before it was asked',
+      'atomic: a watch sees all events of a revision together'
     ]
   },
   {
@@ -30,10 +30,7 @@ export const mvccAnimals: readonly Animal[] = [
     habitat: 'store',
     caught: { seeds: 9, of: 20 },
     seedsMax: 20,
-    caughtBy: [
-      'a response matches the result of applying all writes up to its revision in order',
-      'every value that is read was written by a client'
-    ]
+    caughtBy: ['an answer is what the writes up to its revision, in their order, give', 'whatever is seen was written by somebody']
   },
   {
     name: 'a range in a transaction does not see what came before it',
@@ -43,7 +40,7 @@ export const mvccAnimals: readonly Animal[] = [
     habitat: 'store',
     caught: { seeds: 13, of: 20 },
     seedsMax: 16,
-    caughtBy: ['a response matches the result of applying all writes up to its revision in order']
+    caughtBy: ['an answer is what the writes up to its revision, in their order, give']
   },
   {
     name: 'a refused command costs a revision',
@@ -54,9 +51,9 @@ export const mvccAnimals: readonly Animal[] = [
     caught: { seeds: 7, of: 20 },
     seedsMax: 40,
     caughtBy: [
-      'every value that is read was written by a client',
-      'a response matches the result of applying all writes up to its revision in order',
-      'reliable: a watch skips no event in its range between two events that it delivers'
+      'whatever is seen was written by somebody',
+      'an answer is what the writes up to its revision, in their order, give',
+      'reliable: a watch that sees an event has seen every event of its range between it and the one before'
     ]
   },
   {
@@ -69,9 +66,9 @@ export const mvccAnimals: readonly Animal[] = [
     caught: { seeds: 4, of: 20 },
     seedsMax: 29,
     caughtBy: [
-      'a response matches the result of applying all writes up to its revision in order',
-      'resumable: a watch delivers every event in its range from its start revision, and none before it',
-      'reliable: a watch skips no event in its range between two events that it delivers'
+      'an answer is what the writes up to its revision, in their order, give',
+      'resumable: a watch from a revision on sees every event of its range from there on, and nothing before it',
+      'reliable: a watch that sees an event has seen every event of its range between it and the one before'
     ]
   },
   {
@@ -82,7 +79,7 @@ export const mvccAnimals: readonly Animal[] = [
     habitat: 'compactions',
     caught: { seeds: 13, of: 20 },
     seedsMax: 15,
-    caughtBy: ['a response matches the result of applying all writes up to its revision in order']
+    caughtBy: ['an answer is what the writes up to its revision, in their order, give']
   },
   {
     name: 'a compaction drops the version that a read at it needs',
@@ -97,10 +94,7 @@ export const mvccAnimals: readonly Animal[] = [
     habitat: 'compactions',
     caught: { seeds: 10, of: 20 },
     seedsMax: 16,
-    caughtBy: [
-      'a response matches the result of applying all writes up to its revision in order',
-      'an acknowledged write is never lost or changed'
-    ]
+    caughtBy: ['an answer is what the writes up to its revision, in their order, give', 'an acknowledged write is never lost or changed']
   },
   {
     name: 'a nested transaction compares with what came before it',
@@ -113,7 +107,7 @@ export const mvccAnimals: readonly Animal[] = [
     habitat: 'queries',
     caught: { seeds: 18, of: 20 },
     seedsMax: 10,
-    caughtBy: ['a response matches the result of applying all writes up to its revision in order']
+    caughtBy: ['an answer is what the writes up to its revision, in their order, give']
   },
   {
     name: 'a limit comes before the order',
@@ -124,7 +118,7 @@ export const mvccAnimals: readonly Animal[] = [
     habitat: 'queries',
     caught: { seeds: 19, of: 20 },
     seedsMax: 10,
-    caughtBy: ['a response matches the result of applying all writes up to its revision in order']
+    caughtBy: ['an answer is what the writes up to its revision, in their order, give']
   },
   {
     name: 'an alarm is forgotten by a snapshot',
@@ -135,9 +129,9 @@ export const mvccAnimals: readonly Animal[] = [
     caught: { seeds: 6, of: 20 },
     seedsMax: 17,
     caughtBy: [
-      'all members report the same history',
-      'members that have caught up have identical state',
-      'a response is at least as new as every response returned before its request was sent'
+      'members tell the same history',
+      'members that caught up hold equal states',
+      'an answer is at least as new as every answer given before it was asked'
     ]
   }
 ]

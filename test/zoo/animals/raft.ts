@@ -54,9 +54,9 @@ export const raftAnimals: readonly Animal[] = [
     caught: { seeds: 7, of: 20 },
     seedsMax: 29,
     caughtBy: [
-      'leader completeness: a committed entry is in the log of every later leader',
-      'state machine safety: all members commit the same entry at a given index',
-      'all members report the same history'
+      'leader completeness: what was committed in a term is in the log of every later leader',
+      'state machine safety: what is committed at an index is the same at every member',
+      'members tell the same history'
     ]
   },
   {
@@ -141,7 +141,7 @@ export const raftAnimals: readonly Animal[] = [
     habitat: 'deposed',
     caught: { seeds: 8, of: 20 },
     seedsMax: 34,
-    caughtBy: ['a response is at least as new as every response returned before its request was sent']
+    caughtBy: ['an answer is at least as new as every answer given before it was asked']
   },
   {
     name: 'a follower that asks counts for everybody',
@@ -156,7 +156,7 @@ export const raftAnimals: readonly Animal[] = [
     habitat: 'schisms',
     caught: { seeds: 4, of: 60 },
     seedsMax: 150,
-    caughtBy: ['a response is at least as new as every response returned before its request was sent']
+    caughtBy: ['an answer is at least as new as every answer given before it was asked']
   },
   {
     name: 'a new leader reads before it knows what is committed',

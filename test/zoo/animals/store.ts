@@ -12,9 +12,9 @@ export const storeAnimals: readonly Animal[] = [
     caught: { seeds: 12, of: 20 },
     seedsMax: 19,
     caughtBy: [
-      'a response is at least as new as every response returned before its request was sent',
-      'an acknowledged revision is never rejected as a future revision',
-      'a client’s serializable reads from one member never go back in time'
+      'an answer is at least as new as every answer given before it was asked',
+      'a revision that was acknowledged is never refused as being in the future',
+      'serializable reads of one client at one member never go back'
     ]
   },
   {
@@ -27,7 +27,7 @@ export const storeAnimals: readonly Animal[] = [
     habitat: 'store',
     caught: { seeds: 1, of: 20 },
     seedsMax: 200,
-    caughtBy: ['a response is at least as new as every response returned before its request was sent']
+    caughtBy: ['an answer is at least as new as every answer given before it was asked']
   },
   {
     name: 'entries are not saved',
@@ -40,9 +40,9 @@ export const storeAnimals: readonly Animal[] = [
     caught: { seeds: 20, of: 20 },
     seedsMax: 10,
     caughtBy: [
-      'a log is reported as damaged only if its disk was corrupted',
-      'no member fails with an internal error',
-      'after all faults end, every member accepts writes within the time limit'
+      'a log is found damaged only where its disk decayed',
+      'no member fails by a fault of its own',
+      'once all faults have ended, every member takes writes again within the bound'
     ]
   },
   {
@@ -58,7 +58,7 @@ export const storeAnimals: readonly Animal[] = [
     habitat: 'outages',
     caught: { seeds: 6, of: 20 },
     seedsMax: 20,
-    caughtBy: ['no member fails with an internal error', 'after all faults end, every member accepts writes within the time limit']
+    caughtBy: ['no member fails by a fault of its own', 'once all faults have ended, every member takes writes again within the bound']
   },
   {
     name: 'an entry is applied again after a restart',
@@ -75,9 +75,9 @@ export const storeAnimals: readonly Animal[] = [
     caught: { seeds: 17, of: 20 },
     seedsMax: 12,
     caughtBy: [
-      'all members report the same history',
-      'a response is at least as new as every response returned before its request was sent',
-      'members that have caught up have identical state'
+      'members tell the same history',
+      'an answer is at least as new as every answer given before it was asked',
+      'members that caught up hold equal states'
     ]
   },
   {
@@ -93,7 +93,7 @@ export const storeAnimals: readonly Animal[] = [
     habitat: 'store',
     caught: { seeds: 5, of: 20 },
     seedsMax: 34,
-    caughtBy: ['a request that is definitely rejected never takes effect', 'a write takes effect at most once']
+    caughtBy: ['what is refused definitely takes no effect, ever', 'a write takes effect at most once']
   },
   {
     name: 'a write in doubt is told to have failed',
@@ -108,6 +108,6 @@ export const storeAnimals: readonly Animal[] = [
     habitat: 'store',
     caught: { seeds: 5, of: 20 },
     seedsMax: 29,
-    caughtBy: ['a request that is definitely rejected never takes effect']
+    caughtBy: ['what is refused definitely takes no effect, ever']
   }
 ]

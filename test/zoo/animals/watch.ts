@@ -14,8 +14,8 @@ export const watchAnimals: readonly Animal[] = [
     caught: { seeds: 20, of: 20 },
     seedsMax: 10,
     caughtBy: [
-      'resumable: a watch delivers every event in its range from its start revision, and none before it',
-      'an open watch catches up when there are no faults'
+      'resumable: a watch from a revision on sees every event of its range from there on, and nothing before it',
+      'a watch that is open while nothing fails catches up'
     ]
   },
   {
@@ -26,7 +26,7 @@ export const watchAnimals: readonly Animal[] = [
     habitat: 'store',
     caught: { seeds: 2, of: 20 },
     seedsMax: 100,
-    caughtBy: ['reliable: a watch skips no event in its range between two events that it delivers']
+    caughtBy: ['reliable: a watch that sees an event has seen every event of its range between it and the one before']
   },
   {
     name: 'an event is repeated when there is room again',
@@ -38,7 +38,7 @@ export const watchAnimals: readonly Animal[] = [
     habitat: 'store',
     caught: { seeds: 2, of: 20 },
     seedsMax: 100,
-    caughtBy: ['unique: a watch delivers each event only once']
+    caughtBy: ['unique: a watch sees an event once']
   },
   {
     name: 'a watch goes back in time when its member catches up by a snapshot',
@@ -49,8 +49,8 @@ export const watchAnimals: readonly Animal[] = [
     caught: { seeds: 15, of: 20 },
     seedsMax: 16,
     caughtBy: [
-      'resumable: a watch delivers every event in its range from its start revision, and none before it',
-      'unique: a watch delivers each event only once'
+      'resumable: a watch from a revision on sees every event of its range from there on, and nothing before it',
+      'unique: a watch sees an event once'
     ]
   },
   {
@@ -67,8 +67,8 @@ export const watchAnimals: readonly Animal[] = [
     caught: { seeds: 13, of: 20 },
     seedsMax: 17,
     caughtBy: [
-      'resumable: a watch delivers every event in its range from its start revision, and none before it',
-      'reliable: a watch skips no event in its range between two events that it delivers'
+      'resumable: a watch from a revision on sees every event of its range from there on, and nothing before it',
+      'reliable: a watch that sees an event has seen every event of its range between it and the one before'
     ]
   },
   {
@@ -85,7 +85,7 @@ export const watchAnimals: readonly Animal[] = [
     habitat: 'store',
     caught: { seeds: 13, of: 20 },
     seedsMax: 15,
-    caughtBy: ['bookmarkable: a watch reports a revision only after it has sent all events up to it']
+    caughtBy: ['bookmarkable: once a watch tells a revision, everything up to it has been sent']
   },
   {
     name: 'a revision is split over two deliveries',
@@ -101,7 +101,7 @@ export const watchAnimals: readonly Animal[] = [
     habitat: 'store',
     caught: { seeds: 11, of: 20 },
     seedsMax: 19,
-    caughtBy: ['atomic: a watch delivers all events of a revision together', 'unique: a watch delivers each event only once']
+    caughtBy: ['atomic: a watch sees all events of a revision together', 'unique: a watch sees an event once']
   },
   {
     name: 'a watch from a future revision begins with the past',
@@ -116,6 +116,6 @@ export const watchAnimals: readonly Animal[] = [
     habitat: 'store',
     caught: { seeds: 12, of: 20 },
     seedsMax: 13,
-    caughtBy: ['resumable: a watch delivers every event in its range from its start revision, and none before it']
+    caughtBy: ['resumable: a watch from a revision on sees every event of its range from there on, and nothing before it']
   }
 ]

@@ -8,20 +8,20 @@ import type { Moment } from './moment.js'
 const linesMax = 20
 
 export const standing: Laws = {
-  'objects that are being deleted disappear': now =>
+  'what is being deleted goes': now =>
     each(now, object => {
       const { deletionTimestamp, finalizers = [] } = object.metadata
       if (deletionTimestamp === undefined) return undefined
       // A namespace has a finalizer of its own, and waits for what is in it.
       return `${textOfObject(object)} still exists${finalizers.length === 0 ? '' : `: it waits for ${finalizers.join(', ')}`}`
     }),
-  'objects whose owners are all gone are deleted': now =>
+  'what has lost all its owners goes': now =>
     each(now, object => {
       const { ownerReferences: owners = [], deletionTimestamp, namespace } = object.metadata
       if (owners.length === 0 || deletionTimestamp !== undefined || owners.some(owner => isThere(now, owner, namespace))) return undefined
       return `${textOfObject(object)} still exists without ${owners.map(({ kind, name }) => `${kind} ${name}`).join(' and ')}`
     }),
-  'controllers observe the latest generation of each object': now =>
+  'what was asked of a controller has been seen by it': now =>
     each(now, object => {
       const { status } = object as { status?: { observedGeneration?: unknown } }
       const { generation } = object.metadata

@@ -4,11 +4,11 @@ import type { Pod } from '../../../kubernetes/kinds/index.js'
 import type { ClusterHistory } from './history.js'
 
 export const clusterGuarantees = {
-  held: 'after all faults end, an informer’s cache and handlers match the store',
-  told: 'an informer delivers each change of an object to its handlers once, in order',
-  majority: 'once a majority of store members has healed, the cluster reaches its desired state, even without the others',
-  convergence: 'after all faults end, the cluster reaches its desired state',
-  noFailure: 'no actor fails with an internal error'
+  held: 'once all faults have ended, what an informer holds and has told its handlers is what there is',
+  told: 'an informer tells its handlers of the changes of an object in their order, each once',
+  majority: 'once a majority of the stores has healed, the cluster becomes what was asked for, whatever the others do',
+  convergence: 'once all faults have ended, the cluster becomes what was asked for',
+  noFailure: 'no actor fails by a fault of its own'
 } as const
 
 export interface PodFacts {

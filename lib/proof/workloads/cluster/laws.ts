@@ -98,7 +98,7 @@ export function lawsMissing({ definitions, quotas, roles, secrets, kinds }: LawS
   return missing
 }
 
-export const withinQuota = 'objects are never created beyond their quota'
+export const withinQuota = 'what a quota counts is never created beyond what it allows'
 
 /** By the store's order: what is created is counted in the same transaction, so the quota has the revision of the creation. */
 export function checkQuotas(history: Pick<ClusterHistory, 'objects'>): readonly RunViolation[] {

@@ -10,7 +10,7 @@ import { getOwn } from '../../../../runtime/std/index.js'
 import type { RunViolation } from '../../run.js'
 import { type Changes, type Keeping, violationsMax } from './promise.js'
 
-export const spared = 'evictions leave as many healthy pods as their budget requires'
+export const spared = 'evictions leave as many healthy pods as their budget asks for'
 
 /** An eviction that came to nothing for so long is forgotten, as upstream. */
 const confirmedWithinMs = 120_000

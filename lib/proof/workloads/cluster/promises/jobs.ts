@@ -6,8 +6,8 @@ import type { RunViolation } from '../../run.js'
 import { completions, isComplete } from '../managed/index.js'
 import { type Keeping, violationsMax } from './promise.js'
 
-export const countedOnce = 'a job counts each succeeded pod once, and completes when enough pods have succeeded'
-export const lingers = 'a finished job is kept for its ttlSecondsAfterFinished'
+export const countedOnce = 'a job counts each pod that succeeded once, and is complete when enough have'
+export const lingers = 'a job that is over stays for as long as it says'
 
 export const keepCounts: Keeping = history => {
   const succeeded = new Map<string, Set<string>>() // By uid of the Job: uids of pods.

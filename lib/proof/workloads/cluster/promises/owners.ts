@@ -4,7 +4,7 @@ import type { ApiObject, OwnerReference } from '../../../../kubernetes/object/in
 import type { RunViolation } from '../../run.js'
 import { type Keeping, violationsMax } from './promise.js'
 
-export const owned = 'an object is never garbage collected while its owner exists'
+export const owned = 'nothing is deleted whose owner lives'
 
 /** What users make with owners, and only the garbage collector deletes. Their owners are config maps. */
 const collected = ['secrets', 'namespaces']

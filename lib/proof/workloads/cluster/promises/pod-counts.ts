@@ -9,9 +9,9 @@ import { type ApiObject, controllerOf } from '../../../../kubernetes/object/inde
 import type { RunViolation } from '../../run.js'
 import { type Changes, type ControllerFacts, type Keeping, violationsMax } from './promise.js'
 
-export const asMany = 'a replica set never has more pods than requested, except for creations with an unknown outcome'
-export const onePerNode = 'a daemon set never has two pods on a node, except for creations with an unknown outcome'
-export const inParallel = 'a job never exceeds its parallelism, except for creations with an unknown outcome'
+export const asMany = 'a replica set never has more pods than were asked for, creations in doubt aside'
+export const onePerNode = 'a daemon set never has two pods on a node, creations in doubt aside'
+export const inParallel = 'a job never has more pods at once than it may, creations in doubt aside'
 
 interface Rule<T extends ApiObject> {
   readonly kind: string

@@ -7,7 +7,7 @@ import { type Keeping, violationsMax } from './promise.js'
 
 export const boundOnce = 'a pod is bound to one node, once'
 export const onlyOrphans = 'a pod is collected as an orphan only if its node is gone'
-export const oneOfName = 'a stateful set’s pod is removed only after its containers have stopped or its node is gone'
+export const oneOfName = 'a pod of a stateful set is gone only once its containers have ended, or its node is gone'
 
 export const keepBound: Keeping = history => {
   const violations: RunViolation[] = []
