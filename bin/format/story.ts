@@ -28,7 +28,7 @@ export class StoryLines {
 const keyOf = ({ atUs, text }: Sentence): string => `${atUs} ${text}`
 
 /** The narrator's verdict is dropped, because `verdictLines` also takes active faults into account. */
-const isVerdict = ({ text }: Sentence): boolean => text.startsWith('Everything is as asked for')
+const isVerdict = ({ text }: Sentence): boolean => text.startsWith('Everything is healthy')
 
 /** Reports a missing milestone only if the fault could have caused it. */
 export function milestoneLines({ isHarm, mayElect, mayBeNoticed, fromUs, untilUs, noticedUs, leader, write }: FaultAccount): string[] {

@@ -49,7 +49,7 @@ t.test('rules of the API', { skip, timeout: 300_000 }, async t => {
       await chaos.api({ verb: 'list', resource: 'cronjobs', group: 'system:masters', fail: 500 })
     ]
     const { stdout } = await promisify(execFile)(process.execPath, [command, 'status', '--data-dir', cluster.dataDir])
-    t.notMatch(stdout, /does not list/)
+    t.notMatch(stdout, /failed to list/)
     for (const rule of rules) t.match(await rule.heal(), /never fired/)
   })
 
@@ -87,7 +87,7 @@ t.test('rules of the API', { skip, timeout: 300_000 }, async t => {
     t.equal((await client.read(pod)).spec.nodeName, undefined)
     await rule.heal()
     await client.until(pod, made => made?.spec.nodeName)
-    await t.rejects(chaos.api({ targets: ['store'], fail: 500 }), /is no client of the API/)
+    await t.rejects(chaos.api({ targets: ['store'], fail: 500 }), /is not an API client/)
   })
 
   const verdict = await cluster.check()

@@ -85,7 +85,7 @@ t.test('interrupted, it heals before it leaves, and leaves no namespace', { time
   await until('something is cut', async () => (await cluster.status()).cuts.length > 0)
   child.kill('SIGINT')
   t.equal(await exited, 130)
-  t.match(said, /all is healed/)
+  t.match(said, /all faults are healed/)
   t.strictSame((await cluster.status()).cuts, [])
   await until('its namespace is gone', async () => !(await cluster.kubectlOk('get', 'namespaces')).includes('chaos'))
   t.match((await runNode([command, 'check', join(history, 'seed-3.jsonl')])).stdout, /^passed/)

@@ -31,40 +31,40 @@ const actorOf = async (cluster: TestCluster, address: string): Promise<ActorLine
 t.test('wrong use: what is wrong, and what to do', async t => {
   const nowhere = '/tmp/kabuki/nowhere'
   const mistakes: [args: string[], says: RegExp][] = [
-    [['up', 'nodes'], /what is nodes\? A program to run stands after --/],
+    [['up', 'nodes'], /unexpected argument nodes: to run a program, put it after --/],
     [['up', '--nope'], /unknown option '--nope'/],
     [['nope'], /unknown command 'nope'/],
-    [['up', '--stores', '2'], /an odd number: a store needs a majority/],
+    [['up', '--stores', '2'], /an odd number, because the store needs a majority/],
     [['up', '--nodes', 'x'], /a whole number from 0 to 5000/],
     [['up', '--port', '70000'], /a whole number from 1 to 65535/],
     [['up', '--time-scale', '100'], /above 0 and up to 60/],
     [['up', '--node-grace', '5'], /a duration such as 500ms/],
     [['up', '--runtime', 'docker'], /Allowed choices are stand-in, runc, simulated/],
     [['up', '--nodes', ''], /a whole number from 0 to 5000/],
-    [['up', '--data-dir', ''], /expected the name of a file or directory/],
-    [['store', 'save', ''], /the name of a file/],
+    [['up', '--data-dir', ''], /expected a file or directory name/],
+    [['store', 'save', ''], /a file or directory name/],
     [['up', '--node-grace', '1ms'], /at least 1000 ms/],
     [['chaos', 'kill', 'x', '--for', '30d'], /at most 24 days/],
     [['sim', '--workload', 'nope'], /one of kv, txn/],
     [['chaos', 'run', '--faults', 'nope'], /a list of kill/],
-    [['up', '--image', 'hello'], /the name of an image, =, and the path of a JS module/],
+    [['up', '--image', 'hello'], /takes NAME=PATH, where PATH is a JS module/],
     [['up', '--image', `hello=${nowhere}.mjs`], /nowhere\.mjs does not exist/],
-    [['up', '--detach', '--ephemeral'], /leave --ephemeral out/],
-    [['up', '--etcd-insecure'], /--etcd-port says where/],
+    [['up', '--detach', '--ephemeral'], /remove --ephemeral/],
+    [['up', '--etcd-insecure'], /requires --etcd-port/],
     [['up', '--service-cluster-ip-range', '10.0.0.0/4'], /a range such as 10\.0\.0\.0\/24/],
-    [['up', '--tls-cert-file', nowhere], /--tls-private-key-file are needed together/],
+    [['up', '--tls-cert-file', nowhere], /--tls-private-key-file must be used together/],
     [['up', '--client-ca-file', nowhere], /nowhere does not exist/],
     [
       ['up', '--etcd-port', '2379', '--etcd-servers', 'http://127.0.0.1:1'],
       /'--etcd-servers <urls>' cannot be used with option '--etcd-port <port>'/
     ],
     [['up', '--data-dir', '/dev/null/x'], /cannot be used as a data directory \(ENOTDIR\): choose another/],
-    [['status', '--data-dir', nowhere], /no cluster runs on .*nowhere: `kabuki up --data-dir/],
-    [['down', '--data-dir', nowhere], /no cluster runs on/],
-    [['chaos', 'kill', 'control-0/store', '--data-dir', nowhere], /no cluster runs on/],
-    [['dashboard', '--data-dir', nowhere], /no cluster runs on/],
-    [['trace', 'save', 'x', '--data-dir', nowhere], /no cluster runs on/],
-    [['trace', 'save', ''], /the name of a file/],
+    [['status', '--data-dir', nowhere], /no cluster is running in .*nowhere: start one with `kabuki up --data-dir/],
+    [['down', '--data-dir', nowhere], /no cluster is running in/],
+    [['chaos', 'kill', 'control-0/store', '--data-dir', nowhere], /no cluster is running in/],
+    [['dashboard', '--data-dir', nowhere], /no cluster is running in/],
+    [['trace', 'save', 'x', '--data-dir', nowhere], /no cluster is running in/],
+    [['trace', 'save', ''], /a file or directory name/],
     [['trace', 'save', 'x', '--for', '11m'], /at most 10m/],
     [['chaos', 'kill'], /missing required argument/],
     [['clock', 'advance', 'soon', '--data-dir', nowhere], /a duration such as/],
@@ -110,7 +110,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
   await t.test('status says who runs where', async t => {
     const said = await until('nothing is wrong', async () => {
       const text = await cluster.kabukiOk('status')
-      return /^wrong +nothing$/m.test(text) && text
+      return /^problems +none$/m.test(text) && text
     })
     const status: ClusterStatus = JSON.parse(await cluster.kabukiOk('status', '-o', 'json'))
     for (const { address, thread, state } of status.actors)
@@ -119,7 +119,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     t.strictSame(stores.map(({ role }) => role).sort(), ['follower', 'follower', 'leader'])
     t.ok(stores.every(({ term }) => term === stores[0]?.term && Number(term) >= 1))
     t.match(status.leaders, { store: /control-\d\/store/, scheduler: 'control-0/scheduler' })
-    t.match(said, /^leaders .*store control-\d[\s\S]*^wrong +nothing\n\n[\s\S]*^control-1 +up +store$/m)
+    t.match(said, /^leaders .*store control-\d[\s\S]*^problems +none\n\n[\s\S]*^control-1 +up +store$/m)
     t.match(await cluster.kabukiOk('status', '--all'), /control-0\/store +running/)
   })
 
@@ -137,7 +137,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     t.match(await inner('config', 'current-context'), { code: 0, stdout: /kabuki/ })
     t.match(await inner('get', 'pod', 'nobody'), { code: 1, stderr: /NotFound/ }, 'its exit code and words')
     const without = await runNode([command, 'kubectl', '--data-dir', cluster.dataDir, 'version'], { PATH: '/nowhere' })
-    t.match(without, { code: 1, stderr: /there is no kubectl on PATH.*KUBECONFIG=/ })
+    t.match(without, { code: 1, stderr: /kubectl was not found on PATH.*KUBECONFIG=/ })
   })
 
   await t.test('a module of the user’s is an image; pods find services by name', async t => {
@@ -276,11 +276,11 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
   })
 
   await t.test('a node without memory says so; one that is shut down ends its pods first, and comes back', async t => {
-    t.match(await cluster.kabuki('chaos', 'exhaust', 'control-0', 'memory'), { code: 1, stderr: /control-0 is no node/ })
+    t.match(await cluster.kabuki('chaos', 'exhaust', 'control-0', 'memory'), { code: 1, stderr: /control-0 is not a node/ })
     await cluster.kabukiOk('chaos', 'exhaust', 'worker-2', 'memory')
     await cluster.kubectlOk('wait', 'node/worker-2', '--for=condition=MemoryPressure')
     await cluster.kabukiOk('chaos', 'heal', 'worker-2')
-    t.match(await cluster.kabukiOk('chaos', 'shutdown', 'worker-2', '--grace', '0=5s'), /its pods have 5 s to end/)
+    t.match(await cluster.kabukiOk('chaos', 'shutdown', 'worker-2', '--grace', '0=5s'), /its pods have 5 s to terminate/)
     await until('it is off', async () =>
       (await cluster.status()).machines.some(({ name, state }) => name === 'worker-2' && state === 'down')
     )
@@ -332,10 +332,10 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
 
   await t.test('Ctrl-C stops it cleanly; --detach starts it again, with its objects and its time; down ends it', async t => {
     t.equal(await two.end('SIGINT'), 0)
-    t.match(await two.kabuki('status'), { code: 1, stderr: /no cluster runs on/ })
+    t.match(await two.kabuki('status'), { code: 1, stderr: /no cluster is running in/ })
     t.match(await runNode([command, 'kubectl', '--data-dir', two.dataDir, 'get', 'pods']), {
       code: 1,
-      stderr: /^kabuki: no cluster runs on/
+      stderr: /^kabuki: no cluster is running in/
     })
     const detached = await two.kabuki('up', '--detach', '--port', String(portStart + 5))
     t.equal(detached.code, 0, detached.stderr)
@@ -348,7 +348,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     second = cluster
     t.match(await two.kabuki('down'), { code: 0, stdout: /stopped/ })
     await until('its process is gone', async () => isGone(pid))
-    t.match(await two.kabuki('down'), { code: 1, stderr: /no cluster runs on/ })
+    t.match(await two.kabuki('down'), { code: 1, stderr: /no cluster is running in/ })
   })
   t.equal(await cluster.end('SIGINT'), 0)
 })
@@ -365,7 +365,7 @@ t.test('the demo and --ephemeral leave nothing', { timeout: 600_000 }, async t =
   cluster.remove()
   const { code, stdout, stderr } = await demo
   t.equal(code, 0, stderr)
-  t.match(stdout, /rolled out[\s\S]*is Ready again[\s\S]*its data are gone/)
+  t.match(stdout, /rolled out[\s\S]*is Ready again[\s\S]*its data is deleted/)
   t.strictSame(readdirSync(path.join(directory, 'demo')), [])
 })
 

@@ -74,7 +74,7 @@ t.test('what is refused says why, and changes nothing', { skip }, async t => {
   const [name, pods, flow] = ["name: 'budgets'", "for: { apiVersion: 'v1', kind: 'Pod' }", '*reconcile() {}']
   const rows: readonly (readonly [string, RegExp])[] = [
     [`name: 'My own', ${pods}, ${flow}`, /"My own" is not a valid controller name/],
-    [`${name}, for: 'Pod', ${flow}`, /mine\.ts: `for` is the kind/],
+    [`${name}, for: 'Pod', ${flow}`, /mine\.ts: `for` must be the kind/],
     [`${name}, ${pods}, watches: [], ${flow}`, /has no field watches/],
     [`${name}, ${pods}`, /needs `\*reconcile/],
     [`${name}, for: { apiVersion: 'example.com/v1', kind: 'Nope' }, ${flow}`, /no kind Nope in example\.com\/v1.*apply its definition/s],
@@ -137,7 +137,7 @@ t.test('a custom kind; a broken rule ends one call, with its reason; to add it a
     polling: /did not return within 10000 calls/,
     unsent: /never waited for client\.delete/,
     forbidden: /client\.list: secrets is forbidden: User \W+kabuki:controller-widgets/,
-    message: /waited for something else than its client/,
+    message: /waited for something other than its client/,
     map: /called client\.update with an instance of Map in spec/
   }
   const good = { ...Widget, metadata: { name: 'good', labels: { is: 'good' } } }

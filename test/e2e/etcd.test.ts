@@ -27,7 +27,7 @@ async function quotaOf(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<vo
   const alarm = /^memberID:\d+ alarm:NOSPACE/
   t.match(await etcd.ok('alarm', 'list'), alarm)
   t.match((await etcd.json('endpoint', 'status'))[0].Status.errors[0], alarm)
-  t.match(await cluster.kabukiOk('status'), /wrong +control-0\/store has raised the alarm NOSPACE/)
+  t.match(await cluster.kabukiOk('status'), /problems +control-0\/store has raised the alarm NOSPACE/)
   t.match(await cluster.kabukiOk('status', '--all'), /role=leader .*alarms=NOSPACE/)
   t.equal((await etcd.json('get', 'q/', '--prefix', '--keys-only')).count, count, 'reads go on')
   t.match((await cluster.kubectl('create', 'namespace', 'refused')).stderr, 'database space exceeded')

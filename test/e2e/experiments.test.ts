@@ -28,7 +28,7 @@ steps:
   const { code, stdout } = await kabuki('chaos', 'run', file, '--junit', junit, '--trace', trace, '-o', 'json')
   const { checks } = JSON.parse(stdout)
   t.strictSame([code, ...checks.map(({ result }) => result)], [1, 'passed', 'passed', 'passed', 'passed', 'failed', 'skipped'])
-  t.equal(checks[4].detail, 'it did not end within 1.0s\nslow')
+  t.equal(checks[4].detail, 'it did not exit within 1.0s\nslow')
   t.match(readFileSync(junit, 'utf8'), /tests="6" failures="1"/)
   const records = new TraceReader().take(readFileSync(trace, 'utf8'))
   t.ok(records.some(record => record.what === 'deed' && record.deed === 'kill'))

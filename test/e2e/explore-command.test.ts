@@ -49,7 +49,7 @@ t.test('a wrong command line ends with 2, since 1 means findings', async t => {
   t.equal((await explore(folder, 'steps', '--for', 'ever', '--', 'true')).code, 2)
   const { code, stdout, stderr } = await explore(folder, '--junit', 'old.xml', '-o', 'json', '--', 'true')
   t.strictSame([code, JSON.parse(stdout).result], [2, 'error'])
-  t.match(stderr, /^kabuki: name the steps before --/)
+  t.match(stderr, /^kabuki: put the steps before --/)
   t.match(readFileSync(join(folder, 'old.xml'), 'utf8'), 'tests="1" failures="0" errors="1"')
 })
 

@@ -127,16 +127,16 @@ t.test('a controller stays down, and what has no power is silent', { timeout }, 
   await cluster.chaos.pause('worker-1/containers')
   const refusals: [Fault, string[], RegExp][] = [
     [{ action: 'kill' }, [container], /is in the paused thread worker-1\/containers/],
-    [{ action: 'kill' }, ['worker-1/kube-proxy'], /is down already/],
+    [{ action: 'kill' }, ['worker-1/kube-proxy'], /is already down/],
     [{ action: 'kill', power: true }, [controller], /has no power of its own/],
-    [{ action: 'kill' }, ['root/cluster'], /keeps the others alive/],
-    [{ action: 'pause' }, ['root/main'], /breaks and mends the others/],
+    [{ action: 'kill' }, ['root/cluster'], /supervises the others/],
+    [{ action: 'pause' }, ['root/main'], /is the thread that injects faults/],
     [{ action: 'cut' }, ['worker-1', 'worker-1'], /has no link to itself/],
     [{ action: 'cut' }, ['worker-7'], /there is no machine/],
     [{ action: 'cut', power: true }, ['worker-1'], /cut has no option power/],
     [{ action: 'kill', forMs: 2 ** 31 }, ['worker-1'], /at most 24 days/],
     [{ action: 'kill' }, ['worker-1', 'control-0'], /one target at most/],
-    [{ action: 'exhaust' }, ['control-0', 'disk'], /is no node/],
+    [{ action: 'exhaust' }, ['control-0', 'disk'], /is not a node/],
     [{ action: 'terminate' }, ['worker-1'], /no cloud runs/]
   ]
   for (const [fault, targets, says] of refusals) await t.rejects(cluster.break({ ...fault, targets }), says)
@@ -232,7 +232,7 @@ t.test('members that were added, and one of two apiservers', { skip, timeout }, 
   await ask(cluster, 'members', { action: 'remove', address: 'control-0/store' })
   await until('nobody misses a member that was removed', async () => {
     const { stdout } = await runNode([command, 'status', '--data-dir', cluster.dataDir])
-    return (await actorOf(cluster, 'control-0/store'))?.state === 'down' && /wrong +nothing/.test(stdout)
+    return (await actorOf(cluster, 'control-0/store'))?.state === 'down' && /problems +none/.test(stdout)
   })
 })
 
@@ -264,7 +264,7 @@ t.test('by role, zone and seed; `heal --all` and `down` whatever is in force', {
   }
   await breakAll()
   const { stdout } = await runNode([command, 'chaos', 'list', '--data-dir', cluster.dataDir])
-  t.match(stdout, /^in force +exhaust-\d+: exhaust worker-1 disk\n +terminate-/m)
+  t.match(stdout, /^active +exhaust-\d+: exhaust worker-1 disk\n +terminate-/m)
   await chaos.heal({ all: true })
   const { faults, cuts } = await statusOf(cluster)
   t.strictSame([faults, cuts], [[], []])

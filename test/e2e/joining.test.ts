@@ -159,7 +159,7 @@ t.test('neither a DaemonSet that tolerates everything nor a volume comes from a 
 
 t.test('node remove keeps budgets, is bounded, and can be forced', async t => {
   t.match(await kabuki('remove', 'nobody'), { code: 1, stderr: /runs no node "nobody"/ })
-  t.match(await kabuki('remove', 'worker-1', '--force'), { code: 1, stderr: /--force is for real nodes/ })
+  t.match(await kabuki('remove', 'worker-1', '--force'), { code: 1, stderr: /--force only applies to real nodes/ })
   const spec = { nodeName: 'far', containers: [{ name: 'c', image: 'nginx' }] }
   await client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'bare', labels: { app: 'db' } }, spec })
   t.match(await kabuki('remove', 'far'), { code: 1, stderr: /no controller would replace default\/bare/ })

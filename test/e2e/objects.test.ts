@@ -88,7 +88,7 @@ t.test('RBAC decides, and who may patch cannot create by an apply', { skip }, as
   t.match((await apply('ours', pause, '--server-side')).stdout, /serverside-applied/)
   await cluster.kubectlOk('delete', 'fault', 'ours')
   t.strictSame((await cluster.get('crds')).items, [])
-  t.match(await cluster.kubectlOk('explain', 'fault.spec.for'), /end it after that long/)
+  t.match(await cluster.kubectlOk('explain', 'fault.spec.for'), /end the fault after this time/)
 })
 
 t.test('a fault that takes the API down is answered, and ends on time', { skip }, async t => {

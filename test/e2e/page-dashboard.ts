@@ -65,7 +65,7 @@ export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): P
     }
     const left = async () => [...(await names('faults')), ...(await names('configmaps')).filter(name => name === 'visitor')]
     await run('steps: [{ run: date }]')
-    await tab.getByText('the page runs no programs').waitFor()
+    await tab.getByText('the dashboard cannot run programs').waitFor()
     await run(guest('held'))
     await tab.getByText('ConfigMap held is there already').waitFor()
     await run(guest('visitor'))

@@ -16,7 +16,7 @@ t.teardown(async () => {
   await cluster.end()
   cluster.remove()
 })
-const page = /^ {2}page +(\S+)$/m.exec(cluster.output)?.[1] ?? ''
+const page = /^ {2}dashboard +(\S+)$/m.exec(cluster.output)?.[1] ?? ''
 
 /** With any head: fetch chooses its own Host. */
 const ask = (path: string, headers: object = {}, method = 'GET') =>

@@ -67,7 +67,7 @@ t.test('the state of a cluster is saved, running or stopped, and restored as ano
   t.equal((await create(copy, 'later')).code, 0)
   t.ok(Number((await copy.get('configmap', 'later')).metadata.resourceVersion) > saved.revision, 'revisions go on')
   await copy.end()
-  for (const { warnings } of [saved, JSON.parse(restored.stdout)]) t.match(warnings.join(), /^Volumes are not in a backup/)
+  for (const { warnings } of [saved, JSON.parse(restored.stdout)]) t.match(warnings.join(), /but not the files in volumes/)
 
   await t.test('files that are lost are told at once, and only who accepts the loss saves what is left', async t => {
     truncateSync(path.join(dataDir, 'disks/control-0/store/segment-00000001'), 1_000)

@@ -23,7 +23,7 @@ t.test('a cluster with a workload', { skip, timeout: 600_000 }, async t => {
     t.ok(said.noticedAfterMs > 0 && said.noticedAfterMs <= said.newLeaderAfterMs && said.newLeaderAfterMs < said.firstWriteAfterMs)
     t.ok(said.allWellAfterMs >= 2_000, 'not before the fault has ended')
     t.not(said.newLeader, said.targets[0])
-    await until('up has told it', async () => /new leader after .*\nfirst write after .*\nall well after/.test(cluster.output))
+    await until('up has told it', async () => /new leader after .*\nfirst write after .*\nrecovered after/.test(cluster.output))
   })
 
   await t.test('the first write is one through the API', async t => {
@@ -59,7 +59,7 @@ t.test('a cluster with a workload', { skip, timeout: 600_000 }, async t => {
   })
 
   await t.test('a probe sees the outages of a pod that is killed, and a seed draws the same twice', async t => {
-    t.match((await chaos('run --probe service/other')).stderr, /there is no such Service. Nothing was broken/)
+    t.match((await chaos('run --probe service/other')).stderr, /there is no such Service. No faults were injected/)
     const { code, said } = await chaos('run --probe service/web --faults crash --for 2s --seed 1')
     t.equal(code, 0)
     const [{ share, outages, longestOutageMs }] = said.probes

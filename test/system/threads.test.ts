@@ -59,8 +59,8 @@ t.test('each kind of fault has its effect, and none is taken for a broken rule',
   const compiled = compile(systemFile('counter.js'))
   const system = loadSystem(await importCompiled(compiled))
   const rows: readonly (readonly [readonly Fault[], readonly RegExp[]])[] = [
-    [[{ action: 'kill', targets: ['a'], power: true, forMs: 150 }], [/is down: power lost/, /is back/, /finds what it saved/]],
-    [[{ action: 'fail-disk', targets: ['a'], share: 1, forMs: 150 }], [/counter +is down: .*EIO/, /is back/]],
+    [[{ action: 'kill', targets: ['a'], power: true, forMs: 150 }], [/is down: power lost/, /restarted/, /finds what it saved/]],
+    [[{ action: 'fail-disk', targets: ['a'], share: 1, forMs: 150 }], [/counter +is down: .*EIO/, /restarted/]],
     [
       [
         { action: 'duplicate', targets: ['a'], share: 1 },
@@ -93,7 +93,7 @@ t.test('a regular expression that never ends is named by actor and message, on b
 t.test('what is broken ends the run, and is named', { timeout }, async t => {
   const rows = [
     [systemFile('loop.js', 'for (;;);'), /a\/counter, handling add from client\/client, did not return .* at .*loop\.js:5/],
-    [systemFile('many.js', '', "!(facts['a/counter'].count > 2)"), /broken at .*: always: few\n +a\/counter +count=3\n/]
+    [systemFile('many.js', '', "!(facts['a/counter'].count > 2)"), /violated at .*: always: few\n +a\/counter +count=3\n/]
   ] as const
   for (const [file, stdout] of rows)
     t.match(spawnSync(process.execPath, [command, 'run', file, '--for', '1m'], { encoding: 'utf8' }), { status: 1, stdout })
@@ -118,8 +118,8 @@ t.test(
       if (said.includes('finds what it saved') && !child.killed) child.kill('SIGINT')
     }
     t.equal(await ended, 130)
-    t.match(said, /it was interrupted\.\nNo promise was broken/)
-    t.match(said, /fault +kill a .*counter +is down.*counter +is back/s)
+    t.match(said, /it was interrupted\.\nNo invariant was violated/)
+    t.match(said, /fault +kill a .*counter +is down.*counter +restarted/s)
     t.strictSame(readdirSync(scratch), [])
     const records = new TraceReader().take(readFileSync(trace, 'utf8'))
     t.ok(records.some(record => record.what === 'message' && record.type === 'add' && record.text.startsWith('number')))

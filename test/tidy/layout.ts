@@ -262,7 +262,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/proof/search': { imports: [...base, ...of('proof', 'check workloads')], types: of('runtime', 'sim threads'), node: true },
   'lib/proof/chaos-run': {
-    imports: [...base, ...api, ...of('kubernetes', 'health client'), 'lib/faults', ...of('proof', 'probe check workloads experiment')],
+    imports: [...base, ...api, ...of('kubernetes', 'health client'), 'lib/faults', ...of('proof', 'junit probe check workloads experiment')],
     types: ['lib/runtime/trace'],
     node: true
   },
@@ -451,7 +451,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/io/namespace/node',
       ...of('containers', 'images registry image-store image-store/node'),
       'lib/faults',
-      ...of('proof', 'probe check workloads experiment explore search chaos-run'),
+      ...of('proof', 'junit probe check workloads experiment explore search chaos-run'),
       'lib/system',
       ...of('system', 'node controller threads'),
       ...of('page', 'chronicle stream playground views'),

@@ -19,7 +19,7 @@ export function flagsOf({ seed, options }: Case<string>): string {
   return [
     `--seed ${seed}`,
     ...(forMs === undefined ? [] : [`--for ${forMs % 1000 === 0 ? `${forMs / 1000}s` : `${forMs}ms`}`]),
-    ...(faults === undefined ? [] : [`--faults ${list(faults)}`]),
+    ...(faults === undefined ? [] : [`--faults ${list(faults).replace(/.* .*/, "'$&'")}`]),
     ...(strikes === undefined ? [] : [`--strikes ${list(strikes)}`]),
     ...(clients === undefined ? [] : [`--clients ${clients}`]),
     ...(watchers === undefined ? [] : [`--watchers ${watchers}`]),

@@ -54,7 +54,7 @@ export const clusterNames: Topic = {
 
     t.match(
       await cluster.kabukiOk('route', `web.${namespace}:80`),
-      new RegExp(`^${namespace}/web: each endpoint in turn(.|\\n)*: its turn`)
+      new RegExp(`^${namespace}/web: round robin(.|\\n)*: its turn`)
     )
     const isRoot = process.getuid?.() === 0
     if (process.platform !== 'linux') return

@@ -41,7 +41,7 @@ t.test('it is served to this machine alone, until it is interrupted', async t =>
   t.match(await answerOf(page), { status: 200, text: 'data-source="playground"' })
   t.hasStrict(await answerOf(`${origin}/saved.trace`), { status: 200, text: '{"what":"trace"}\n' })
   t.hasStrict(await answerOf(page, `localhost:${port}`), { status: 200 })
-  t.match(await answerOf(page, 'rebound.example'), { status: 403, text: /for this machine alone/ })
+  t.match(await answerOf(page, 'rebound.example'), { status: 403, text: /only accepts requests from this machine/ })
   t.hasStrict(await answerOf(`${origin}/..%2fpackage.json`), { status: 404 })
   t.hasStrict(await answerOf(page, undefined, 'POST'), { status: 405 })
   const ended = new Promise(resolve => child.once('exit', resolve))
@@ -63,7 +63,7 @@ t.test('it is written as a folder, and again over an older one, but never among 
     [true, false]
   )
   writeFileSync(join(site, 'thesis.txt'), '')
-  t.match(playground('--out', site), { status: 1, stderr: /holds thesis\.txt, which is not of the playground/ })
+  t.match(playground('--out', site), { status: 1, stderr: /contains thesis\.txt, which is not a playground file/ })
 })
 
 t.test('what cannot be shown is refused at once', async t => {
@@ -71,9 +71,9 @@ t.test('what cannot be shown is refused at once', async t => {
     [['#seed=x'], /invalid: seed/],
     [['http://127.0.0.1:7500/#seed=7&colour=red'], /newer version of kabuki/],
     [['nowhere.trace'], /nowhere\.trace does not exist/],
-    [[directory], /is no file/],
-    [['#seed=7', '--seed', '8'], /leave --seed out/],
-    [[trace, '#seed=7'], /only a link follows/],
+    [[directory], /is not a file/],
+    [['#seed=7', '--seed', '8'], /remove --seed/],
+    [[trace, '#seed=7'], /the second argument must be a link/],
     [[exampleFile('lock'), '#seed=7&deeds=1:crash:pod/web'], /crash needs Kubernetes/]
   ] as const
   for (const [args, reason] of rows) t.match(playground(...args, '--no-open'), { status: 1, stderr: reason })

@@ -43,7 +43,7 @@ t.test('a person plays: objects are applied, a leader is killed and another is e
 
   const [first] = leadersOf(records)
   const killed = playground.perform({ action: 'kill', targets: [first], power: true })
-  t.match(killed.value, { ok: true, text: /starts again in 1 s/ })
+  t.match(killed.value, { ok: true, text: /restarts in 1 s/ })
   playground.run(playground.nowUs + 3 * second)
   t.equal(leadersOf(records).length, 2, 'another leads')
   t.not(leadersOf(records)[1], first)
@@ -72,7 +72,7 @@ t.test('a machine that loses its power comes back; one that is to stay down wait
   playground.perform({ action: 'kill', targets: ['worker-1'], power: true })
   playground.run(playground.nowUs + 0.3 * second)
   t.equal(stateOf('worker-1/kubelet'), 'down')
-  t.match(playground.perform({ action: 'kill', targets: ['worker-1'] }).value, { ok: false, text: /down already/ })
+  t.match(playground.perform({ action: 'kill', targets: ['worker-1'] }).value, { ok: false, text: /already down/ })
   playground.run(playground.nowUs + 4 * second)
   t.equal(stateOf('worker-1/kubelet'), 'running')
 

@@ -48,19 +48,19 @@ const told = (account: FaultAccount, inForce: string[] = []): string[] => [...mi
 
 t.test('a leader is killed and comes back', async t => {
   const account = accountOf([...election, wrote(faultUs + ms / 2), wrote(faultUs + 9 * ms), back])
-  t.strictSame(told(account), ['noticed after 2 ms', 'new leader after 6 ms: b/store', 'first write after 9 ms', 'all well after 300 ms'])
+  t.strictSame(told(account), ['noticed after 2 ms', 'new leader after 6 ms: b/store', 'first write after 9 ms', 'recovered after 300 ms'])
   t.ok(isSettled(account))
 })
 
 t.test('what never happens is said so', async t => {
   const account = accountOf(election.slice(0, 1), null, kill, rejected)
   t.strictSame(told(account, ['kill-1']), [
-    'not noticed: no election, and no node or workload was marked',
+    'not noticed: there was no election, and no node or workload was marked',
     'no new leader',
     'no write succeeded in 5 s: connection refused',
-    'not well after 5 s:',
-    '  kill-1 is in force: `kabuki chaos heal kill-1` ends it',
-    ...['  no store leads', '  a is down']
+    'not recovered after 5 s:',
+    '  kill-1 is still active: `kabuki chaos heal kill-1` ends it',
+    ...['  store has no leader', '  a is down']
   ])
   t.notOk(isSettled(account))
 })
@@ -73,7 +73,7 @@ t.test('all is well only from the last problem on, and not before the fault has 
 
 t.test('what was wrong before is waited for only by whoever heals', async t => {
   const records = [web(9, 0), ...election, back]
-  const lines = ['all well after 300 ms', 'wrong before the fault, and still:', '  StatefulSet web: 0 of 1 ready']
+  const lines = ['recovered after 300 ms', 'problems that began before the fault:', '  StatefulSet web: 0 of 1 ready']
   t.strictSame(verdictLines(accountOf(records), []), lines)
   t.equal(accountOf(records, faultUs, { ...kill, deed: 'heal', isHarm: false }).wellUs, undefined)
 })
@@ -82,7 +82,7 @@ t.test('all is not well before a write through the API succeeds, whatever the st
   const records = [...election, wrote(faultUs + 9 * ms), back]
   t.equal(accountOf(records, faultUs, kill, rejected).wellUs, undefined)
   const late = accountOf(records, faultUs, kill, { ...rejected, atUs: faultUs + 800 * ms })
-  t.strictSame(told(late).slice(2), ['first write after 800 ms', 'all well after 800 ms'])
+  t.strictSame(told(late).slice(2), ['first write after 800 ms', 'recovered after 800 ms'])
 })
 
 t.test('lines that cannot apply to a fault are left out', async t => {

@@ -15,8 +15,8 @@ t.test('health, in words', t => {
   const on = { nodeName: 'w1' }
   const table: readonly (readonly [string, TracedObject, string, string])[] = [
     ['ready', object('Pod', 'a', { spec: on, status: { phase: 'Running', conditions: ready } }), 'good', 'ready'],
-    ['new', object('Pod', 'a', { spec: {} }), 'waiting', 'waits for a node'],
-    ['starting', object('Pod', 'a', { spec: on, status: waitingFor('ContainerCreating') as any }), 'waiting', 'starts on w1'],
+    ['new', object('Pod', 'a', { spec: {} }), 'waiting', 'waiting for a node'],
+    ['starting', object('Pod', 'a', { spec: on, status: waitingFor('ContainerCreating') as any }), 'waiting', 'starting on w1'],
     ['image', object('Pod', 'a', { spec: on, status: waitingFor('ImagePullBackOff', 'no such') as any }), 'bad', 'ImagePullBackOff'],
     [
       'no room',
@@ -24,16 +24,16 @@ t.test('health, in words', t => {
       'bad',
       'has no node'
     ],
-    ['ending', object('Pod', 'a', { metadata: { deletionTimestamp: 'x' } }), 'waiting', 'ending'],
+    ['ending', object('Pod', 'a', { metadata: { deletionTimestamp: 'x' } }), 'waiting', 'terminating'],
     ['done', object('Pod', 'a', { status: { phase: 'Succeeded' } }), 'over', 'finished'],
     ['few', object('ReplicaSet', 'a', { spec: { replicas: 3 }, status: { readyReplicas: 1 } }), 'waiting', '1 of 3 ready'],
-    ['none', object('ReplicaSet', 'a', { spec: { replicas: 0 } }), 'over', 'scaled to none'],
-    ['silent', object('Node', 'a', { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }), 'bad', 'is not heard of'],
+    ['none', object('ReplicaSet', 'a', { spec: { replicas: 0 } }), 'over', 'scaled to zero'],
+    ['silent', object('Node', 'a', { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }), 'bad', 'stopped reporting'],
     [
       'unseen',
       object('Deployment', 'a', { metadata: { generation: 2 }, status: { observedGeneration: 1 } }),
       'waiting',
-      'not seen by its controller yet'
+      'not yet observed by its controller'
     ],
     ['custom', object('Database', 'a', { status: { conditions: [{ type: 'Ready', status: 'False' }] } }), 'waiting', 'not ready'],
     ['odd', object('Database', 'a', { status: { conditions: 'none' } }), 'good', '']

@@ -283,7 +283,7 @@ t.test('a cluster that plays: an election, a deployment, a node that is lost', a
     /^You kill worker-1/,
     /^worker-1 is NotReady .* after it died/,
     /^web has \d of 4 pods ready/,
-    /^You let worker-1 go on/,
+    /^You resume worker-1/,
     /^worker-1 is Ready again/,
     /^Everything is healthy again/
   ]

@@ -16,11 +16,11 @@ const isLong = process.env.KABUKI_LONG !== undefined
 t.test('the exit code is the verdict', async t => {
   const cases: [file: string, code: number, says: RegExp][] = [
     ['store-good.jsonl', 0, /^passed: 6 operations, 1 watches\n$/],
-    ['watch-back-in-time.jsonl', 1, /unique: a watch sees an event once[\s\S]*the smallest history found[\s\S]*"partial":true/],
+    ['watch-back-in-time.jsonl', 1, /unique: a watch sees an event once[\s\S]*smallest failing history found[\s\S]*"partial":true/],
     ['register-new-old-inversion.jsonl', 1, /^violated: 4 operations[\s\S]*takes effect at one instant/],
     ['api-counter-good.jsonl', 0, /^passed: 3 operations\n$/],
     ['api-stale-read.jsonl', 1, /^violated: 3 operations\n\na read without a resourceVersion sees everything/],
-    ['lease-ends-before-its-time.jsonl', 1, /^violated: 7 operations[\s\S]*a lease lives for its time[\s\S]*\(4 lines, as a file/],
+    ['lease-ends-before-its-time.jsonl', 1, /^violated: 7 operations[\s\S]*a lease lives for its time[\s\S]*\(4 lines, valid input/],
     // To search up to the bound takes half a minute: `npm run test:long`.
     ...(isLong ? ([['store-odd-puts-unknown.jsonl', 3, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]] as const) : [])
   ]
@@ -34,7 +34,7 @@ t.test('the exit code is the verdict', async t => {
 
 t.test('bad input', async t => {
   for (const [args, input, says] of [
-    [['/nowhere/x.jsonl'], '', /x\.jsonl: there is no such file/],
+    [['/nowhere/x.jsonl'], '', /x\.jsonl: no such file/],
     [['-'], 'hello\n', /standard input: line 1: invalid JSON/],
     [['-'], '', /there is no header/],
     [

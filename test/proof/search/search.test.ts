@@ -12,10 +12,10 @@ import { here } from './here.js'
 const isLong = process.env.KABUKI_LONG !== undefined
 const seedsCount = Number(process.env.KABUKI_SIM_SEEDS ?? (isLong ? 96 : 10))
 const firstSeed = 1000
-const twiceShare = 0.1 // Of seeds that run a second time, in whatever thread.
+const twiceShare = 0.1 // The fraction of seeds that run a second time, in any thread.
 const names = Object.keys(workloads) as WorkloadName[]
 const isCluster = (workload: WorkloadName): boolean => workloads[workload].cast === 'cluster'
-/** Of the seeds, one to another: a whole cluster runs everything, and has the most to go wrong. */
+/** Relative numbers of seeds. A whole cluster runs everything, so it has the most that can go wrong. */
 const partOf = (workload: WorkloadName): number => (isCluster(workload) ? 2 : 1)
 const partsSum = names.reduce((sum, name) => sum + partOf(name), 0)
 interface Regression {

@@ -77,7 +77,7 @@ t.test('what all seeds exercise is enough', async t => {
   t.equal(all.lots[0]?.results.length, 200, 'those that ran twice count once')
   t.equal(all.virtualMs, 220 * 3_600_000)
   t.match(summary(all, []), /200 seeds, 9d4h of virtual time/)
-  t.match(summary(all, []), /No promise was broken in 200 seeds/)
+  t.match(summary(all, []), /No guarantee was violated in 200 seeds/)
 })
 
 t.test('a search that is stopped tells of the seeds it has', async t => {
@@ -165,9 +165,9 @@ t.test('a failing seed has its files, and a search its record', async t => {
   const text = summary(got, [told])
   t.match(
     text,
-    /smaller, after 12 runs: 1 strikes, 2 clients, 1 watchers, 100 operations, 1h\n {2}kabuki sim --workload kv --seed 7 --for 1s/
+    /shrunk in 12 runs: 1 faults, 2 clients, 1 watchers, 100 operations, 1h\n {2}kabuki sim --workload kv --seed 7 --for 1s/
   )
-  t.match(text, /broken: all is well\n {4}it was not\nstrikes:\n {4}3: isolate at 2500 ms for 40 ms/)
+  t.match(text, /violated: all is well\n {4}it was not\nfaults \(numbered for --strikes\):\n {4}3: isolate at 2500 ms for 40 ms/)
   for (const file of files) t.match(text, `see ${file}`)
   const kept = path.join(directory, 'record.md')
   for (let time = 0; time < 2; time++) record(kept, got, [told], Date.UTC(2026, 0, 2, 3, 4))
