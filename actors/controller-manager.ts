@@ -38,7 +38,7 @@ export interface ControllerManagerArgs {
   readonly controllers?: readonly string[]
   /** Addresses of controllers; set by its supervisor. */
   readonly keptDown?: readonly string[]
-  /** Of its process, where several may be one cluster. */
+  /** Identifies the process when several processes form one cluster. */
   readonly startId?: string
   readonly election?: { readonly leaseDurationMs: number; readonly renewDeadlineMs: number; readonly retryPeriodMs: number }
 }

@@ -85,7 +85,6 @@ function* start(ctx: EtcdContext, state: State, args: EtcdArgs): Flow<void> {
   ctx.show({ ready: true, endpoint: `${scheme}://${args.listen.address}:${port}` })
 }
 
-/** Of a member, or of the gateway beside it. */
 const portOf = (address: string, { listen: { firstPort } }: EtcdArgs): number => firstPort + Number(indexOfMachine(machineOf(address)))
 
 function* listen(ctx: EtcdContext, args: EtcdArgs, descriptor: Descriptor): Flow<number | undefined> {

@@ -225,7 +225,7 @@ function* learn(ctx: FabricContext, state: FabricState, { proxy }: FabricNode): 
     const answer = yield* ask(proxy, decideMs, 'listeners')
     if (answer.ok && state.told.get(proxy) === before) {
       state.told.set(proxy, answer.value)
-      // Of hundreds of nodes one is always asked: what they all want is put together when one of them wants something else.
+      // With hundreds of nodes, some poll is always in progress, so merge the listeners only when a node's list changes.
       if (!state.updating && !isSameList(before, answer.value)) yield* keepListening(ctx, state)
     }
     yield* sleep('real', relearnMs)

@@ -102,7 +102,7 @@ interface KubeProxyState {
 type ProxyContext = Context<KubeProxyProtocol>
 
 const listenMs = 5_000
-const nodeMs = 1_000 // Of a load balancer's patience.
+const nodeMs = 1_000 // How long a load balancer's health check waits for the Node.
 
 export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState> = {
   name: 'kube-proxy',

@@ -80,7 +80,7 @@ import type { Breakable, Revisable, SupervisorProtocol } from './supervisor.js'
 
 export interface KubeletArgs extends NodeArgs, StaticPodsOptions, Partial<NodePace> {
   readonly apiservers: readonly ApiRef[]
-  readonly startDelayMs?: number // Of simulated containers, on the cluster's clock; default 0.
+  readonly startDelayMs?: number // Start delay of simulated containers, on the cluster's clock. Default: 0.
   /** How long a pod takes to start, and a container to stop, under either runtime; on the cluster's clock. Default 0. */
   readonly podDelayMs?: number
   readonly images?: readonly ModuleImage[]

@@ -44,7 +44,7 @@ export interface SchedulerArgs {
   readonly plugins?: readonly UserPlugin[]
   /** Goes before the configuration's; schedulers with leases of their own lead at once. */
   readonly election?: ElectionSettings
-  /** Of its process, where several may be one cluster. */
+  /** Identifies the process when several processes form one cluster. */
   readonly startId?: string
 }
 

@@ -79,13 +79,13 @@ export type StoreArgs = Omit<RecoveryArgs, 'raft'> & {
   readonly txnBytesMax?: number
   /** Every so often the leader forgets what is older than one such period, as upstream's apiserver has etcd do. */
   readonly compactEveryMs?: number
-  /** Of the whole cluster: starts the stores of members that are added, and ends those of members that are removed. */
+  /** The cluster's supervisor, which starts the stores of added members and stops the stores of removed ones. */
   readonly supervisor?: string
   /** Come and go with each member, on its machine. */
   readonly beside?: readonly Beside[]
   /** Linearizable reads without a round of heartbeats while the leader's lease lasts. All members must agree, and have one clock: lib/store/raft/config.ts. */
   readonly leaseReads?: boolean
-  /** Of values in the history: over it the leader forgets all but the newest quarter. */
+  /** Size limit for the values in the history. Above it, the leader compacts all but the newest quarter. */
   readonly historyBytesMax?: number
   /** How often what is left of leases enters the log, so that a new leader does not give all of it again. */
   readonly leaseCheckpointEveryMs?: number

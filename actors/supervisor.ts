@@ -67,7 +67,7 @@ export interface SupervisorProtocol {
   revise(child: Pick<ChildSpec, 'address' | 'args'>): void
   /** Ends a child for good. */
   drop(child: { readonly address: string }): void
-  /** Of the supervisor of a whole cluster: that actor is to run on its machine, which is started if need be. */
+  /** Asks the cluster's supervisor to run the actor on its machine, and to start that machine if necessary. */
   place(child: Omit<ChildSpec, 'onDemand'>): void
   displace(child: { readonly address: string }): void
   /** Where actors of that name were placed, but for those that were displaced. */
@@ -106,7 +106,7 @@ const unneeded = Number.POSITIVE_INFINITY
 const childTimeoutMs = 10_000
 const childRetryMs = 20
 const placesMax = 10_000 // Addresses, those of removed members too.
-const ownThread = 'root/main' // Of all supervisors.
+const ownThread = 'root/main' // The thread that all supervisors share.
 const supervisorAddress = (address: string): string => `root/${machineOf(address)}`
 
 type SupervisorContext = Context<SupervisorProtocol, 'restart'>

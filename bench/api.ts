@@ -83,7 +83,6 @@ export async function targetOf(load: HttpLoad, cpuMs: () => number): Promise<Tar
   }
 }
 
-/** Of what changes in that collection from now on. */
 export async function watchPathOf(load: HttpLoad, base: string): Promise<string> {
   const { body } = await load.request('GET', `${base}?limit=1`)
   const { metadata } = JSON.parse(body.toString()) as { metadata: { resourceVersion: string } }

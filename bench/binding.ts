@@ -110,7 +110,7 @@ async function measured(nodes: number, start: () => Promise<Stage | undefined>):
   try {
     await createNamespace(load, namespace)
     await many(load, nodes, createNode)
-    // Of these nothing counts: code is compiled meanwhile.
+    // The warm-up is not measured, because the JIT compiles code during it.
     await many(load, warmUp, index => create(load, path, pod(pods + index)))
     await until(async () => (await some(load, 'spec.nodeName=')) === 0)
     await stage.halt()

@@ -79,7 +79,7 @@ export class ClusterProcess {
     await this.#control('clock', { advanceMs, stepMs })
   }
 
-  /** Of all its threads, since its start. NaN where the system does not tell. */
+  /** CPU time of all threads since the process started. NaN if the system does not report it. */
   cpuMs(): number {
     return processorMs(this.pid)
   }

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream'
 
 export interface Written {
   readonly key: string
-  /** Of key and value. */
+  /** Key and value together. */
   readonly bytes: number
 }
 

@@ -14,7 +14,7 @@ export function processorMs(pid: number): number {
   }
 }
 
-/** Of those of its threads that have that name, since their start. Linux keeps 15 characters of a name. */
+/** Total CPU time of the process's threads with this name. Linux keeps 15 characters of a name. */
 export function threadMs(pid: number, name: string): number {
   const read = (thread: string, file: string): string => fs.readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'utf8')
   const named = fs.readdirSync(`/proc/${pid}/task`).filter(thread => read(thread, 'comm').trim() === name.slice(0, 15))

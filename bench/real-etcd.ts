@@ -61,7 +61,7 @@ export class RealEtcd {
     }
   }
 
-  /** Of all members, since their start. */
+  /** Total CPU time of all members. */
   cpuMs(): number {
     return this.#children.reduce((sum, { pid }) => sum + processorMs(pid as number), 0)
   }

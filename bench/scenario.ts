@@ -21,7 +21,7 @@ export interface Mark {
   readonly figure: string
   readonly at: 'least' | 'most'
   readonly value: number
-  /** Of the figure itself, or of its ratio to the peer's. */
+  /** Set if the mark applies to the ratio against the peer instead of the figure itself. */
   readonly of?: 'ratio'
 }
 

@@ -48,7 +48,7 @@ type LoadContext = Context<LoadProtocol>
 
 const valueBytes = 256
 const askTimeoutMs = 5_000
-const warmUpMs = 300 // Of each phase, not counted.
+const warmUpMs = 300 // Precedes each phase and is not measured.
 const sampleEvery = 16
 const leaderPauseMs = 5
 const attemptTimeoutMs = 50

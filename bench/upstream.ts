@@ -84,7 +84,7 @@ export class Upstream {
     }
   }
 
-  /** Of all its programs, since their start. */
+  /** Total CPU time of the processes that are still running. */
   cpuMs(): number {
     return this.#children.reduce((sum, { pid, exitCode, signalCode }) => {
       return pid === undefined || exitCode !== null || signalCode !== null ? sum : sum + processorMs(pid)

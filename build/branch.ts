@@ -1,7 +1,7 @@
-// Branch: the package as it is built, as one commit on the branch `built`, so that npm takes it from git as it is.
+// Commits the built package to the branch `built`, so that npm can install it from git without building it.
 //
-// Of a package with scripts npm first installs everything that builds it: here 500 packages, half of them of the test runner. This commit
-// has neither scripts nor devDependencies. It has no history, and nothing of the work tree or of the index changes.
+// If a package has scripts, npm first installs its build dependencies: here 500 packages, half of them for the test runner. So the commit
+// has no scripts and no devDependencies. It has no history, and the work tree and the index stay unchanged.
 
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -25,7 +25,7 @@ const commonJs: readonly Library[] = [
 ]
 const libraries = [...modules, ...commonJs]
 
-/** Of Node itself. They take some milliseconds each, in threads of which most never need them, or not before the cluster is ready. */
+/** Node modules to load lazily. Each takes a few milliseconds, and most threads do not need them before the cluster is ready. */
 const lateOfNode: ReadonlySet<string> = new Set(
   ['crypto', 'dgram', 'http', 'http2', 'https', 'tls', 'v8', 'zlib'].map(name => `node:${name}`)
 )

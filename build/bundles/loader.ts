@@ -9,7 +9,7 @@
 import { statSync } from 'node:fs'
 
 const warmMs = 2_000
-/** Of one program, besides that of the build. */
+/** Limit on the code caches that one program writes at run time. The build's cache does not count. */
 const ownMax = 8
 
 /**
@@ -24,9 +24,9 @@ function nodeBuild(stat: typeof statSync): string {
   return `${process.version}-${hash.toString(16)}`
 }
 
-/** Of the cache that the build leaves of code that has run. */
+/** File name of the code cache that the build writes after running the code. */
 export const cacheName = (name: string): string => `code-${name}.${nodeBuild(statSync)}.cache`
-/** Of code that has not: it has hardly any function. */
+/** File name of the code cache for code that has not run, which holds few compiled functions. */
 export const coldCacheName = (name: string): string => `code-${name}.cold-${nodeBuild(statSync)}.cache`
 
 /** `name`: of its caches. */

@@ -13,7 +13,7 @@ import type { Program } from './program.js'
 export interface Member {
   readonly machine: Machine
   readonly dataDir: string
-  /** Of its API. */
+  /** The API server's URL. */
   readonly url: string
   /** How far its time of day is ahead. */
   readonly skewMs: number

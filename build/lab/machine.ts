@@ -122,7 +122,7 @@ export class Machine {
     return ['nsenter', `--target=${this.#pid}`, ...namespaces, '--wd', 'env', ...variables, ...words]
   }
 
-  /** Of this process's environment the program gets only the PATH. */
+  /** The program inherits only PATH from this process's environment. */
   start(words: readonly string[], { env, stdio = 'pipe' }: { env?: NodeJS.ProcessEnv | undefined; stdio?: StdioOptions } = {}): Program {
     const [program, ...args] = this.command(words, env)
     const child = spawn(program, args, { env: { PATH: process.env.PATH }, stdio })

@@ -77,7 +77,7 @@ esac`
 
 interface Hierarchy {
   readonly folder: string
-  /** Of `mount`. */
+  /** Arguments for `mount`. */
   readonly options: string
   /** The cgroup of this process. The machine's is below it, so limits of a benchmark hold for it too. */
   readonly own: string

@@ -32,7 +32,7 @@ function behind(importer: string, names: string, door: string): string | undefin
 
 const known = new Map<string, ReadonlyMap<string, string>>()
 
-/** Of a door: in which file each of its names is. */
+/** Maps each name that an index module exports to the file that defines it. */
 function filesBehind(door: string): ReadonlyMap<string, string> {
   const files = known.get(door) ?? new Map<string, string>()
   if (known.has(door)) return files

@@ -75,7 +75,7 @@ function exampleExperiments(): Record<string, string> {
   return Object.fromEntries(names.sort().map(name => [name, readFileSync(join(folder, name), 'utf8')]))
 }
 
-/** Of the page's script: what it needs before it runs. */
+/** The chunks that the dashboard's script imports statically. */
 function partsOf({ outputs }: Metafile): string[] {
   const page = Object.entries(outputs).find(([path]) => basename(path) === 'page.js')?.[1]
   return page?.imports.filter(({ kind }) => kind === 'import-statement').map(({ path }) => basename(path)) ?? []

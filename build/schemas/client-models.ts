@@ -10,7 +10,7 @@ export const clientPackage = '@kubernetes/client-node'
 
 export interface ClientModel {
   readonly description: string
-  /** Of its properties, by JSON name. */
+  /** Property descriptions, by JSON name. */
   readonly descriptions: ReadonlyMap<string, string>
 }
 

@@ -126,7 +126,7 @@ export function typeSchema(type: string, types: ApiTypes): Schema {
   return { ...typeSchema(named.type, types), goType: goTypeOf(type), ...(named.enum && { enum: named.enum.split('|') }) }
 }
 
-/** Of the types with a JSON form of their own, those whose zero is not null. */
+/** Zero values of the types that have a custom JSON encoding, where that value is not null. */
 const ownZeros: Readonly<Record<string, unknown>> = { 'resource.Quantity': '0', 'intstr.IntOrString': 0, 'meta/v1.Duration': '0s' }
 const scalarZeros: Readonly<Record<string, unknown>> = { string: '', boolean: false, integer: 0, number: 0 }
 

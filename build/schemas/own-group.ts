@@ -10,7 +10,7 @@ const integer = (description: string): Json => ({ type: 'integer', description }
 const texts = (description: string): Json => ({ type: 'array', description, items: { type: 'string' } })
 const object = (description: string, properties: Json, more: Json = {}): Json => ({ type: 'object', description, properties, ...more })
 
-/** Of a share, for one, both a text and a number will do. */
+/** Some options, such as a share, accept either a string or a number. */
 function typeOf({ type }: FaultOption, isFlag: boolean): Json {
   if (type === 'flag') return { type: 'boolean' }
   if (type === 'duration') return { type: isFlag ? 'string' : 'number' }

@@ -23,7 +23,7 @@ import type { PortLoader, PortServices } from '../../lib/runtime/threads/port-se
 
 type Untyped = Record<string, (body: unknown) => unknown>
 
-/** Of all harnesses of this process. */
+/** Shared by all harnesses in this process. */
 const dataDir = path.join(os.tmpdir(), `kabuki-test-${process.pid}`)
 process.once('exit', () => fs.rmSync(dataDir, { recursive: true, force: true }))
 

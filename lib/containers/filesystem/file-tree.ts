@@ -61,7 +61,7 @@ export interface FileNode extends Node {
   /** What is read, if nothing is kept. */
   source?: () => Uint8Array
   special?: Special | undefined // Absent: a plain file.
-  /** Of a block device: all of it. Behind what is written it holds zeros, which take no room. */
+  /** The size of a block device. The unwritten rest reads as zeros and takes no space. */
   deviceBytes?: number | undefined
   /** The file that a loop device is, and what it was called. */
   readonly behind?: { readonly file: FileNode; readonly tree: FileTree; readonly path: string }

@@ -24,7 +24,7 @@ export interface FileStat extends FsStat {
   readonly links: number
   readonly inode: number
   readonly special?: Special // Absent: a plain file, a directory or a link.
-  readonly deviceBytes?: number | undefined // Of a block device.
+  readonly deviceBytes?: number | undefined
 }
 
 type Encoding = string | { readonly encoding?: string | null } | undefined

@@ -25,7 +25,7 @@ export type InodeFinder = (stats: fs.Stats, known: SharedInode | undefined) => S
 
 export type HostInode = HostFile | HostDirectory | HostLink
 
-const wholeBytesMax = 256 << 20 // Of a file that is read at once.
+const wholeBytesMax = 256 << 20 // The largest file that can be read in one piece.
 export const depthMax = 128
 let idLast = 2 ** 40 // Beyond those of trees in memory.
 

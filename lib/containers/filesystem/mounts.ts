@@ -53,7 +53,7 @@ export class Mount {
   readonly id = ++idLast // In their order.
   readonly filesystem: Filesystem
   readonly node: Inode // What is seen of it.
-  readonly path: string // Of that in its filesystem; '' is all of it.
+  readonly path: string // The node's path in its filesystem, or '' for the whole filesystem.
   isReadOnly: boolean
   #over: Spot | undefined // Undefined: a root.
   readonly #above = new Map<Inode, Mount>()

@@ -6,7 +6,7 @@ import { FileTree, root } from './file-tree.js'
 import { enterAt, mountedAt, newDirectory, tellMounts, viewOf } from './mount-points.js'
 import { Mount } from './mounts.js'
 
-/** Of what pods have: their directories go with a start of the machine. */
+/** Holds the pods' directories, which are discarded when the machine starts. */
 const pods = '/var/lib/kubelet/pods'
 const bytesMax = 1 << 20
 const encoder = new TextEncoder()

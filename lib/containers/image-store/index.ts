@@ -2,7 +2,7 @@
 
 import type { ImageConfig } from '../registry/index.js'
 
-/** Of one image: the bytes of its layers, compressed or not, and the entries in them. */
+/** Limits per image: the size of its layers, compressed or not, and the number of entries in them. */
 export const imageLimits = { bytesMax: 32 * 2 ** 30, filesMax: 2_000_000 }
 export type ImageLimits = typeof imageLimits
 
@@ -13,7 +13,7 @@ export interface StoredImage {
   readonly name: string
   /** For `imageID` in a pod's status: `docker.io/library/nginx@sha256:…`, or the id of an image that was loaded. */
   readonly imageRef: string
-  /** Of its layers as they came, and its configuration. */
+  /** The size of the layers as downloaded, plus the configuration. */
   readonly sizeBytes: number
   readonly config: ImageConfig
 }

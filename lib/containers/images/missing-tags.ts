@@ -3,7 +3,6 @@
 import { getOwn } from '../../runtime/std/index.js'
 import { originOf } from './registries.js'
 
-/** Of every image. */
 const saysSo = /^(does-?not-?exist|non-?existent|no-?such-?tag)$/i
 
 /** Those that Kubernetes' tutorials and documentation fail with. */

@@ -85,7 +85,7 @@ export interface Process {
   examine(of: ExaminedCertificate): Flow<CertificateFacts | string>
   /** Letters that nobody can guess. */
   token(): Flow<string>
-  /** Of a simulated program: its kubelet's, for which it speaks. */
+  /** For a simulated program: the certificate of the kubelet on whose behalf it acts. */
   readonly kubeletCertificate?: Certificate | undefined
   /** Whether it is that key's signature of the text (ES256). */
   isSigned(text: string, signature: string, keyPem: string): Flow<boolean>

@@ -38,7 +38,7 @@ export class HostPorts {
         if (this.#mappings.get(keyOf(listener))?.uid === pod.uid) continue
         const answer = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...listener, promised: true })
         if (answer.ok) this.#mappings.set(keyOf(listener), { uid: pod.uid, listener, to: { address: pod.ip, port: containerPort } })
-        // Of 127.0.0.1 another node may have it.
+        // A failure on 127.0.0.1 is not reported, because another node may hold that port.
         if (!answer.ok && (address === node || address === hostIP)) unserved(answer.error.detail)
         if (answer.ok && answer.value.moved && address !== node)
           events.push({ type: 'Normal', reason: 'PortMoved', message: hostPortText(listener, answer.value) })

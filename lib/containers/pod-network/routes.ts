@@ -9,7 +9,7 @@
 import { worldNameserver } from '../../io/dns/index.js'
 
 export interface NetworkRanges {
-  /** Of nodes, pods and Services. */
+  /** The ranges of nodes, pods and Services. */
   readonly routed: readonly string[]
   /** Those of 127.0.0.0/8 that pods reach too: the load balancers'. */
   readonly loopback: readonly string[]
@@ -20,7 +20,7 @@ export interface NetworkRanges {
 }
 
 export const podLinks = '"pod*"'
-/** Of connections that the cluster's own process has opened, and of the answers to them. */
+/** Marks connections that the cluster's own process opened, and their replies. */
 export const ownMark = 1
 const podTable = 20
 // With one address at both ends a veth needs no ARP, whose table is small and shared by the whole machine.

@@ -8,7 +8,7 @@ const others: Readonly<Record<string, number>> = { IOT: 6, CLD: 17, POLL: 29, RT
 
 export const sigkill = 9
 
-/** Of `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. Undefined: it is no signal. */
+/** Parses `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. Returns undefined if the text is not a signal. */
 export function signalNumber(text: string): number | undefined {
   const [, name = '', offset = '0'] = /^(?:SIG)?([A-Z\d]+)((?<=RTM..)[+-]\d+)?$/.exec(text.toUpperCase()) ?? []
   const number = (/^\d+$/.test(name) ? Number(name) : (others[name] ?? names.indexOf(name) + 1)) + Number(offset)

@@ -16,7 +16,7 @@ export interface SpecInputs {
   readonly namespaces: { readonly uts: string; readonly network?: string; readonly ipc?: string; readonly pid?: string }
   /** Binds of its own root, which come before all other mounts: a writable place for each VOLUME of a read-only image. */
   readonly imageVolumes: readonly OciMount[]
-  /** Of two at one destination the later counts. */
+  /** If two mounts have the same destination, the later one wins. */
   readonly mounts: readonly OciMount[]
   readonly cgroupsPath: string | undefined
   /** That of the cluster's process: a lower one takes a right of the host. */

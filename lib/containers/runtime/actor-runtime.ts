@@ -33,7 +33,7 @@ export interface ActorRuntimeOptions {
 }
 
 const listTimeoutMs = 5_000
-const triesMax = 40 // Of reaching the runtime's actor while its thread starts.
+const triesMax = 40 // Attempts to reach the runtime's actor while its thread starts.
 const betweenTriesMs = 50
 const workTimeoutMs = 1_000
 const signalTriesMax = 5

@@ -20,7 +20,7 @@ export interface LogQuery {
 export const logBytesMax = 1 << 20
 const lineBytesMax = 16 << 10
 
-const overheadBytes = 48 // Of keeping a line.
+const overheadBytes = 48 // Memory overhead per stored line.
 /** What upstream's kubelet leaves of a log on its node's disk: 5 files of 10 MiB. */
 const logFilesBytesMax = 50 << 20
 const lineHeadBytes = 41 // What CRI runtimes write beside a line's text: its time, stream and tag, and a newline.

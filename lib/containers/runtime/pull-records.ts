@@ -4,7 +4,7 @@
 import type { RegistryAuth } from '../../kubernetes/kubelet/index.js'
 
 const imagesMax = 1_024
-const credentialsMax = 100 // Of one image.
+const credentialsMax = 100 // Per image.
 
 const textOf = (auth: RegistryAuth | undefined): string => JSON.stringify(auth ?? null)
 

@@ -116,7 +116,7 @@ export interface ShellRun {
   readonly mounts?: readonly ShellMount[]
   /** The root filesystem cannot be written; what is mounted can, and /dev and /proc. */
   readonly readOnlyRoot?: boolean
-  readonly readOnlyPaths?: readonly string[] // Of its root filesystem.
+  readonly readOnlyPaths?: readonly string[] // Paths in the root filesystem.
   /** The path of a file of its own, empty at first. What is in it at the end is told with the exit. */
   readonly lastWordsPath?: string
   /** The container's limit. The shell has one of its own, which holds if this is higher or absent. */
@@ -133,16 +133,16 @@ export interface ShellRun {
 
 /** Over its timeout the command is killed: code 137 and `timedOut`. */
 export interface ShellExec extends ExecCommand {
-  readonly id: number // Of the run.
+  readonly id: number // The run's ID.
 }
 
 /** Without `argv` it is a talk with the run itself: what it writes from now on is told, and it reads what is said. */
 export interface ShellTalk extends ContainerTalk {
-  readonly id: number // Of the run.
+  readonly id: number // The run's ID.
 }
 
 export interface ProgramCall {
-  readonly id: number // Of the run.
+  readonly id: number // The run's ID.
   readonly call: number
 }
 
@@ -180,7 +180,7 @@ export interface ShellOwner {
   shellProgramSignal(to: { readonly id: number; readonly signal: ShellSignal }): void
   /** A fully qualified name (no final dot), looked up by run `id`. */
   shellResolve(query: DnsQuestion & { readonly id: number }): DnsAnswer
-  /** Of a run that `seesOthers`. */
+  /** Lists the processes that are visible to a run with `seesOthers`. */
   shellNeighbours(of: { readonly id: number }): readonly ContainerNeighbour[]
   /** False: there is no such process. */
   shellNeighbourSignal(to: { readonly id: number; readonly pid: number; readonly signal: ShellSignal }): boolean

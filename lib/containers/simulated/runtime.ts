@@ -30,7 +30,7 @@ import { parseTime } from '../../kubernetes/object/index.js'
 import { delay, type Flow, type Outcome } from '../../runtime/actor/index.js'
 
 export interface SimulatedRuntimeOptions {
-  readonly startDelayMs: number // Of the cluster's clock.
+  readonly startDelayMs: number // On the cluster's clock.
   readonly exited: (report: ContainerReport) => void
   readonly pull: (image: string) => Pull
 }

@@ -12,7 +12,7 @@ export function withCgroup(config: ContainerConfig): ContainerConfig {
   return { ...config, mounts: [mount, ...config.mounts], volumes: [volume, ...config.volumes] }
 }
 
-/** Of this container alone, and made anew for each of its runs. */
+/** Each container has its own cgroup volume, which is recreated for every run. */
 export const cgroupVolume = (uid: string, container: string, resources: ContainerResources): VolumeFiles => ({
   name: `${uid}/cgroup/${container}`,
   files: cgroupFiles(resources),

@@ -10,7 +10,7 @@ const pidFirst = 10
 const pidOf = (id: string): number => pidFirst + (Number.parseInt(id.replace(/^.*\/\//, '').slice(0, 6), 16) % pidsMax)
 
 export interface Neighbour extends ContainerNeighbour {
-  readonly id: string // Of the container; '': it is none.
+  readonly id: string // The container ID, or '' if the process is not a container.
 }
 
 export function neighboursOf(reports: readonly ContainerReport[], own: ContainerReport['config'], sight: Sight): readonly Neighbour[] {

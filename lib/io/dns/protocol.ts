@@ -31,7 +31,7 @@ export interface DnsAnswer {
   /** NXDOMAIN: there is no such name. Without records NOERROR says that it has none of that type. */
   readonly status: 'NOERROR' | 'NXDOMAIN' | 'REFUSED' | 'SERVFAIL'
   readonly records: readonly DnsRecord[]
-  /** Of an answer that has nothing for the name or type: the SOA of the zone, which says how long that may be remembered (RFC 2308, 3). */
+  /** For a negative response: the zone's SOA record, which says how long to cache it (RFC 2308, section 3). */
   readonly authority?: readonly DnsRecord[]
   /** What its client would ask next. */
   readonly additional: readonly DnsRecord[]

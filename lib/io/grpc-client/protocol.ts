@@ -53,6 +53,6 @@ export interface GrpcStreamCall {
   readonly metadata?: Readonly<Record<string, string>>
 }
 
-/** Of one port, under way; over it calls are refused as `overloaded`. */
+/** Limit on concurrent calls per port. Further calls are rejected as `overloaded`. */
 export const grpcCallsMax = 4096
 export const grpcStreamsMax = 256

@@ -25,5 +25,5 @@ export interface GrpcHealthAnswer {
   readonly status: number // HealthCheckResponse.ServingStatus: 0 UNKNOWN, 1 SERVING, 2 NOT_SERVING, 3 SERVICE_UNKNOWN.
 }
 
-/** Of one port, under way; over it a check is refused as `overloaded`. */
+/** Limit on concurrent checks per port. Further checks are rejected as `overloaded`. */
 export const grpcChecksMax = 1024

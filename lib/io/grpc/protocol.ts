@@ -52,7 +52,7 @@ export interface GrpcOwner {
 export interface GrpcCall {
   readonly id: number
   readonly method: string
-  /** Of a unary method or one that streams only its answers: the request. Of others null: messages follow. */
+  /** The request of a unary or server-streaming method. Null for other methods, whose messages follow. */
   readonly message: Uint8Array | null
   readonly timeoutMs: number // Infinity: no deadline. The port ends the call when it is over.
   readonly metadata: Readonly<Record<string, string>> // The headers that are the client's own: not HTTP/2's, not gRPC's.

@@ -76,7 +76,7 @@ export interface WantedStreams {
 
 export type Heard =
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
-  | { readonly kind: 'end' } // Of its standard input.
+  | { readonly kind: 'end' } // End of standard input.
   | { readonly kind: 'resize'; readonly columns: number; readonly rows: number }
   | { readonly kind: 'gone' }
 

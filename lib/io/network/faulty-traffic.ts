@@ -13,7 +13,7 @@ export interface Route {
   readonly back: LinkCondition
 }
 
-/** Of each direction of a connection: so much may be under way before its sender has to wait. */
+/** Bytes in flight per direction of a connection before the sender has to wait. */
 const windowBytes = 1 << 20
 /** A smaller piece counts as this much, which bounds their number. */
 const pieceBytesMin = 64

@@ -7,7 +7,7 @@ import { isHostAddress } from './host-addresses.js'
 
 export interface ForeignMachine {
   readonly name: string
-  /** Of its client certificate. */
+  /** The common name in the machine's client certificate. */
   readonly commonName: string
   /** Its addresses, and the ranges of its pods. */
   readonly ranges: readonly string[]

@@ -26,7 +26,7 @@ import { isClaimed, isHostAddress, isLocalhost } from './host-addresses.js'
 import { connectToHost, hasOwnNetwork } from './host-relay.js'
 import { isTakenEverywhere } from './wildcard.js'
 
-/** Of a dial; more are worth no wait on loopback. */
+/** Timeout for a dial. Waiting longer is pointless on loopback. */
 export const connectTimeoutMs = 5000
 /** Where clouds answer with a machine's credentials. */
 const linkLocalRange = '169.254.0.0/16'

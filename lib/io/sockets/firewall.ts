@@ -74,7 +74,6 @@ export function isAllowed(
 const isWithin = (address: string, { cidr, except }: AddressBlock): boolean =>
   contains(cidr, address) && !except.some(one => contains(one, address))
 
-/** Of the same family, and within. */
 export function contains(cidr: string, address: string): boolean {
   const [range, ip] = [parseIpRange(cidr), parseIp(address)]
   return range !== undefined && ip !== undefined && isFour(range.first) === isFour(ip) && isInRange(range, ip)

@@ -44,6 +44,5 @@ export function hostPorts(port: number, promised: boolean): readonly number[] {
   return port > 0 && (promised || port <= privilegedMax) ? [port, ...moved] : port === 0 ? [0] : moved
 }
 
-/** Of a container's `hostPort` that was asked for on that address. */
 export const hostPortText = (asked: SocketAddress, at: SocketAddress): string =>
   at.address === asked.address ? movedText(`Host port ${asked.port}`, asked.port, true, at) : strandedText(asked, at)

@@ -123,9 +123,9 @@ export interface ListenOptions extends Listener {
   readonly serves?: 'echo' | 'owner' | Uint8Array
 }
 
-/** Of a connection: first that it is open, with no bytes; then what its client sends, a piece at a time. Or a datagram. */
+/** A datagram, or a chunk that the client of a connection sent. A connection's first piece is empty and signals that it is open. */
 export interface HeardPiece {
-  readonly connection: number // Of a datagram 0.
+  readonly connection: number // 0 for a datagram.
   readonly transport: Transport
   readonly listener: SocketAddress // As asked for.
   readonly client: SocketAddress
@@ -199,5 +199,5 @@ export interface SocketsMetrics {
 
 /** How long a connection waits for its owner to say where it goes. */
 export const decisionTimeoutMs = 10_000
-/** Of one port, waiting or piped, TCP and UDP each; over it new ones are refused. */
+/** Limit per port on waiting or piped connections, for TCP and UDP separately. Further connections are rejected. */
 export const connectionsMax = 8192

@@ -24,7 +24,7 @@ export interface SimulatedServer {
 }
 
 interface Entry {
-  readonly port: Ref<ReachProtocol> // Of the actor that listens.
+  readonly port: Ref<ReachProtocol> // The listening actor's port.
   readonly asked: SocketAddress
   readonly serves: ListenOptions['serves']
 }

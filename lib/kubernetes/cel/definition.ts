@@ -9,7 +9,7 @@ import { compileRule, type Rule } from './rule.js'
 import { itemsOf, type RuleSchema, type RuleText, valuesOf } from './schema/json-schema.js'
 
 const reasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired']
-/** Of the costliest rules so many are named, if each has a hundredth of what all may cost. */
+/** How many of the costliest rules are reported. Each must cost at least 1% of the total budget. */
 const namedMax = 4
 
 /** A place of the schema. */
@@ -23,7 +23,7 @@ interface Place {
   readonly uncorrelated: string | undefined
 }
 
-/** Of a schema that is valid otherwise. `path`: where it stands. */
+/** Expects a schema that is otherwise valid. `path` is the schema's location. */
 export function definitionFaults(schema: RuleSchema, path: string, gates?: Gates): readonly FieldError[] {
   const review = new Review()
   const places = [...placesOf({ schema, path, isRoot: true, countMax: 1, uncorrelated: undefined })]

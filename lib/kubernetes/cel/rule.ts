@@ -16,7 +16,7 @@ import { CostExceeded, Meter } from './values/meter.js'
 import { Failure, nothing, Optional, type Value } from './values/value.js'
 
 export interface RuleRequest {
-  /** Of what the rule stands at. */
+  /** The schema of the value that the rule applies to. */
   readonly schema: RuleSchema
   readonly rule: RuleText
   readonly gates?: Gates | undefined
@@ -45,7 +45,7 @@ export interface Question {
   readonly oldSelf?: unknown
   /** What may still be spent on this object. */
   readonly budget: number
-  /** Of the value, for faults. */
+  /** The value's path, for error messages. */
   readonly path?: string
 }
 

@@ -28,7 +28,7 @@ export type ClientContext = Pick<Context<unknown, string>, 'nowMs' | 'clusterMs'
 export interface ApiClientOptions {
   readonly apiservers: readonly ApiRef[] // At least one; the first is preferred at the start.
   readonly fieldManager?: string // Owner of the fields written; the server has a default.
-  readonly timeoutMs?: number // Of a call with its retries.
+  readonly timeoutMs?: number // Covers the whole call, including retries.
   readonly attemptTimeoutMs?: number
   /** Told of each answer to `create`, `update`, `patch` and `delete`. */
   readonly writes?: OwnWrites
@@ -67,13 +67,13 @@ export interface WatchOptions extends Omit<ListOptions, 'limit' | 'continue'> {
 export interface WriteOptions extends CallOptions {
   readonly subresource?: string
   readonly dryRun?: boolean
-  /** Of the answer only these members are read, and its metadata without managedFields: the others are missing, whatever its type says. */
+  /** Only these response fields and the metadata (without managedFields) are parsed. Other fields are missing, despite the type. */
   readonly members?: readonly string[]
 }
 
 export interface PatchOptions extends WriteOptions {
   readonly type?: keyof typeof patchTypes // Default: merge.
-  readonly force?: boolean // Of an apply: take fields over.
+  readonly force?: boolean // For an apply: take ownership of conflicting fields.
 }
 
 export interface Eviction {

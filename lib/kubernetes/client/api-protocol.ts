@@ -22,7 +22,7 @@ export type Heads = boolean | 'tied'
 export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   readonly path: string // With its query: `/api/v1/namespaces/default/pods?watch=1&resourceVersion=7`.
-  readonly contentType?: string // Of the body; default application/json.
+  readonly contentType?: string // Default: application/json.
   readonly body?: Uint8Array
   readonly heads?: Heads
   /**

@@ -70,7 +70,7 @@ export class Informer<T extends ApiObject> {
   readonly #handlers: Handler<T>[] = []
   #onSync: (() => void)[] = []
   #runs: Running[] = []
-  #revision = '' // Of the last list, event or bookmark.
+  #revision = '' // From the last list, event or bookmark.
   #listed = false
   #failure: InformerFailure | undefined
   /** How often it listed and how often it opened a watch. */

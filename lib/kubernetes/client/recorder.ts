@@ -41,7 +41,7 @@ export class Recorder {
   readonly #similar = new Map<string, { readonly messages: Set<string>; lastMs: number }>()
   readonly #buckets = new Map<string, { tokens: number; lastMs: number }>()
   readonly #waiting = new Map<string, Event[]>() // By what they are about, also while the last of them is on its way.
-  readonly #next: string[] = [] // Of these, those that no flow tells of.
+  readonly #next: string[] = [] // Keys of `#waiting` that no flow is sending yet.
   #waitingCount = 0
   #sending = 0
   #nameLast = 0

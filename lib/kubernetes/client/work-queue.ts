@@ -57,7 +57,7 @@ export class WorkQueue<K extends string = string> {
     else this.#queued.add(key)
   }
 
-  /** Of two delays of a key on a clock the shorter counts. */
+  /** If a key is delayed twice on the same clock, the earlier deadline wins. */
   addAfter(key: K, delayMs: number, clock: Clock): void {
     if (delayMs <= 0) return this.add(key)
     const atMs = this.#now(clock) + delayMs

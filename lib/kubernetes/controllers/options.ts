@@ -38,7 +38,7 @@ export interface ControllerOptions {
   readonly isAdvertised?: boolean
   /** The zone of each machine, if a cloud runs them. */
   readonly cloud?: { readonly zones: Readonly<Record<string, string>> }
-  /** Of the addresses that load balancers get, one for each family of the cluster: `127.9.255`, `fd00:10:244:ff::`. None: there are none. */
+  /** Address prefixes for load balancers, one per IP family: `127.9.255`, `fd00:10:244:ff::`. If empty, there are no load balancers. */
   readonly balancerPrefixes: readonly string[]
 }
 

@@ -35,7 +35,7 @@ export interface Allocating extends InUse {
 export type Given = { readonly allocations: readonly DeviceAllocation[] | undefined } | { readonly fault: string }
 
 const stepsMax = 100_000
-const devicesMax = 32 // Of one claim.
+const devicesMax = 32 // Per claim.
 
 /** One way to satisfy a request. */
 export interface Wanted {
@@ -60,7 +60,7 @@ interface Constraint {
   readonly attribute: string
   readonly isDistinct: boolean
   readonly requests: readonly string[]
-  readonly values: unknown[] // Of the devices given so far.
+  readonly values: unknown[] // The attribute values of the devices allocated so far.
 }
 
 export function allocate(allocating: Allocating): Given {
@@ -184,7 +184,7 @@ class Allocator {
     const gifts = this.#given[wanted.claim] as Gift[]
     if (gifts.length + wanted.count - given > devicesMax) return false
     const { all = this.#devices } = wanted
-    // Of all, none may be left out.
+    // In allocation mode `All`, no device may be skipped.
     const last = wanted.all === undefined ? all.length : from + 1
     for (let i = from; i < last; i++) {
       const device = all[i] as PoolDevice

@@ -8,7 +8,7 @@ export const changes = {
   TolerationComparisonsKnown: '1.35', // The error for Lt and Gt lists them as supported.
   PodResizeNamesGate: '1.35', // In the error for a pod with pod-level resources.
   PodColumnPrefersError: '1.35', // STATUS shows a failed container before a completed one.
-  PodErrorsReworded: '1.36', // Of restart rules, resizes and the statuses of claims.
+  PodErrorsReworded: '1.36', // Affects restart rules, resizes and claim statuses.
   InitContainerResizeNeverRestarts: '1.36', // Only a sidecar may have the resize policy RestartContainer.
   PodResizeKeepsClaims: '1.37', // A container with claims can be resized.
   PodQualityAlwaysComputed: '1.37', // The qosClass that a new pod is sent with is ignored.

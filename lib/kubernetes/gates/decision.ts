@@ -13,7 +13,7 @@ import { type KubernetesVersion, kubernetesVersions, minorOf } from './versions.
 type Choice = Required<GateChoice>
 
 export interface Decision {
-  /** Of the gates that can be switched, those that are open. */
+  /** The switchable gates that are enabled. */
   readonly open: readonly GateName[]
   /** What upstream refuses, in its words. */
   readonly refused: readonly string[]

@@ -28,7 +28,7 @@ export interface Kind<T extends ApiObject = ApiObject> {
   readonly verbs: readonly Verb[]
   readonly subresources: readonly Subresource[]
   readonly schemaName: string // `io.k8s.api.core.v1.Pod`
-  /** Of a kind that brings its own: the generated schemas have none of that name. It may refer to them. Asked for when it is needed, and kept. */
+  /** For a kind that is not in the generated schemas: its own schema, which may refer to them. It is built on demand and cached. */
   readonly schema?: () => Schema
   /** How OpenAPI documents state such a kind, in the words of version 3, if that is more than its schema says. Asked for each time. */
   readonly openApi?: () => Readonly<Record<string, unknown>> | undefined

@@ -141,7 +141,7 @@ const served: readonly Kind[] = [
 
 const placeOf = ({ group, plural }: Kind): string => `${group} ${plural}`
 
-/** Of every version, in the order of discovery: by group, then by name. */
+/** The kinds of all versions, in discovery order: by group, then by name. */
 export const allKinds: readonly Kind[] = [...served].sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))
 
 /** Those that every cluster serves. */

@@ -24,7 +24,7 @@ import type { Kind, Part } from './kind.js'
 import { isStrictCidrFault } from './validation.js'
 
 export interface Creation {
-  readonly namespace: string // Of the request; '' for cluster-scoped kinds.
+  readonly namespace: string // The request's namespace, or '' for cluster-scoped kinds.
   readonly nowMs: number // The cluster's clock.
   readonly uid: string
   readonly random: Random

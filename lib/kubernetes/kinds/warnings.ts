@@ -62,7 +62,6 @@ export class Warnings extends Walk {
 
 const warnOfAddress = (warnings: Warnings, address: string): void => warnings.address('', address)
 
-/** Of the status of a Service or an Ingress. */
 export function balancerWarnings({ status }: { status?: { loadBalancer?: { ingress?: readonly { ip?: string }[] } } }): readonly string[] {
   const warnings = new Warnings('status.loadBalancer')
   warnings.each('ingress', status?.loadBalancer?.ingress, (_warnings, { ip }) => warnings.address('', ip))

@@ -14,7 +14,7 @@ export interface BackOffPace {
 }
 
 export const usualPace: BackOffPace = { baseMs: 10_000, maxMs: 300_000 }
-/** Of containers that crash, with the gate ReduceDefaultCrashLoopBackOffDecay. */
+/** The crash back-off under the feature gate ReduceDefaultCrashLoopBackOffDecay. */
 export const quickPace: BackOffPace = { baseMs: 1_000, maxMs: 60_000 }
 
 const forgotten = (entry: BackOffEntry, atMs: number, { maxMs }: BackOffPace): boolean => atMs - entry.updatedAtMs > 2 * maxMs

@@ -71,11 +71,11 @@ export interface ContainerConfig {
   readonly readOnlyRootFilesystem: boolean
   readonly terminationMessagePath: string
   readonly terminationMessagePolicy: string // File, FallbackToLogsOnError
-  /** Of a simulated container: when it exits by itself, and how. */
+  /** For a simulated container: when and how it exits by itself. */
   readonly script: ExitScript | undefined
   /** A fault has it exit with this code before its program begins. */
   readonly crashCode?: number | undefined
-  /** Of a simulated container: its kubelet's own, by which an API server knows for whom it speaks. */
+  /** For a simulated container: the kubelet's certificate, which tells the API server on whose behalf the container acts. */
   readonly kubeletCertificate?: KeyPair | undefined
 }
 
@@ -128,7 +128,7 @@ export interface VolumeFiles {
   readonly name: string
   readonly of?: string // What its pod calls it.
   readonly at?: string // The directory of it that the pod has. Default: all of it.
-  readonly rootMode?: number // Of its first directory. Default: everybody may write there.
+  readonly rootMode?: number // The mode of the root directory. Default: writable by everybody.
   readonly files: Readonly<Record<string, Uint8Array | string>> // By path relative to its root.
   readonly modes?: Readonly<Record<string, number>> // Permission bits, by path.
   /** It is written by containers (emptyDir and the like): made once, then left alone. Any other changes when the kubelet says so. */
@@ -143,7 +143,7 @@ export interface VolumeFiles {
   readonly isNode?: boolean // The root of the node, in which it mounts what it needs at its start.
   readonly nodePath?: string // Where the node has it.
   readonly folder?: string // A directory of the host whose files it shows and changes. A file there is a block device.
-  readonly imageId?: string // Of an image volume, under a runtime that pulls: it shows that image's files, and `files` is empty.
+  readonly imageId?: string // For an image volume under a runtime that pulls: the image to mount. `files` is then empty.
   readonly devices?: Readonly<Record<string, number>> // Block devices in it from the start, with their bytes.
   /** It is one container's alone, made anew for each of its runs, and does not change while it runs: what a subPath is taken from. */
   readonly isFrozen?: boolean
@@ -158,6 +158,6 @@ export interface ContainerResources {
 }
 
 export interface ExitScript {
-  readonly afterMs: number // Of the cluster's clock.
+  readonly afterMs: number // On the cluster's clock.
   readonly exitCode: number
 }

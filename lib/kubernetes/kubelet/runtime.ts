@@ -64,7 +64,7 @@ export interface ListedImage {
 export interface OpenedVolume {
   /** `lost`: it had been there, and is made anew. `new`: nothing tells of an earlier one. */
   readonly was: 'there' | 'lost' | 'new'
-  readonly missingCount: number // Of files that it had, and that no run has removed.
+  readonly missingCount: number // Files that are gone although no run removed them.
   readonly missing: readonly string[] // The paths of the first of them.
 }
 
@@ -186,7 +186,7 @@ export interface PullOptions {
 
 export interface Resize {
   readonly id: string
-  readonly uid: string // Of its pod.
+  readonly uid: string // The pod's UID.
   readonly name: string
   readonly resources: ContainerResources
 }

@@ -1,6 +1,6 @@
 // Addresses: which of the range of services the cluster keeps for itself, by their place in it.
 
-/** Of the cluster DNS, as kubeadm has it. */
+/** The cluster DNS's index in the Service range, as in kubeadm. */
 export const clusterDnsIndex = 10
 
 /** The range that services have from the start, as upstream calls it; and what every range has that services take addresses from. */

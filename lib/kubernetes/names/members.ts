@@ -5,7 +5,7 @@
 /** `m2-worker-1` for `worker-1` of member 2. */
 export const memberName = (name: string, member = 0): string => (member === 0 ? name : `m${member}-${name}`)
 
-/** Of a machine or an actor. */
+/** Accepts a machine name or an actor address. */
 export const memberOf = (name: string): number => Number(/^m([1-9])-(?:control|worker)-\d/.exec(name)?.[1] ?? 0)
 
 /** Whether the `holder` of a Lease runs in another kabuki than the actor at `address`. */

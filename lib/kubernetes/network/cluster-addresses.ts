@@ -18,7 +18,7 @@ export interface AddressGround {
   readonly routed?: Partial<RoutedRanges> | undefined
   /** Other machines may be part of it. */
   readonly isAdvertised?: boolean | undefined
-  /** Of this kabuki among those that are one cluster, below `membersMax`. Default: 0. */
+  /** This process's index among those that form one cluster, below `membersMax`. Default: 0. */
   readonly member?: number | undefined
 }
 
@@ -32,7 +32,7 @@ interface RoutedRanges {
 
 /** As kind has them. */
 export const routedRanges: RoutedRanges = { pods: '10.244.0.0/16', services: '10.96.0.0/16' }
-/** Of the device by which a network namespace reaches the world. */
+/** The range of the device that connects a network namespace to the outside. */
 export const uplinkRange = '10.0.2.0/24'
 
 /** Why Services cannot have the range that the user has `given` beside routed pods. */
@@ -58,7 +58,7 @@ const netPrefix = ({ podOctet, routed }: AddressGround, net: number): string =>
 /** `index`: of the node, from 0. */
 export const nodePrefix = (ground: AddressGround, index: number): string =>
   ground.isAdvertised === true ? `${standInPrefix(ground.member ?? 0)}.${index + 1}` : netPrefix(ground, index + 1)
-/** Of one of several apiservers, or of the only one if pods are routed. */
+/** Used if there are several API servers, or if pods are routed. */
 export const apiserverAddress = (ground: AddressGround, index: number): string =>
   addressIn(netPrefix(ground, apiserversNet), apiserverPlace + index)
 /** The addresses of each of these machines: those with an apiserver, and nodes. */
@@ -86,10 +86,9 @@ const sixPrefix = (net: number): string => (net === 0 ? 'fd00:10:244::' : `fd00:
 const prefixesOf = (given: string, four: string, net: number): readonly string[] =>
   given.split(',').map(range => (familyOf(range) === 'IPv4' ? four : sixPrefix(net)))
 
-/** Of a node and its pods, or what is simulated for them. */
+/** Address prefixes for a node and its pods, real or simulated. */
 export const nodePrefixes = (given: string, four: string, index: number): readonly string[] => prefixesOf(given, four, index + 1)
 
-/** Of load balancers. */
 export const balancerPrefixes = ({ podOctet, isAdvertised }: AddressGround, given: string): readonly string[] =>
   prefixesOf(given, `${isAdvertised === true ? standInPrefix(0) : `127.${podOctet}`}.${balancersNet}`, balancersNet)
 

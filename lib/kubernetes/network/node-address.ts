@@ -16,7 +16,6 @@ export const placeOf = (address: string): number => Number.parseInt(address.slic
 
 export const nodeAddressIn = (prefix: string): string => addressIn(prefix, 1)
 
-/** Of the node that an address is on. */
 export const nodeAddressOf = (address: string): string => nodeAddressIn(prefixOf(address))
 
 /** Where a `hostPort` is served: at its `hostIP`, or else at its node and at 127.0.0.1. In no spelling is that all addresses of the host. */

@@ -31,7 +31,7 @@ export interface RoutedMachine {
   readonly name: string
   readonly address: string
   readonly isKabuki: boolean
-  /** Of its pods. Absent: it has none that can be reached. */
+  /** The machine's pod range. Absent if it has no reachable pods. */
   readonly range?: string
 }
 

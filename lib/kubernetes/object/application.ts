@@ -122,7 +122,7 @@ export function settle(
 
 const identity: FieldSet = { 'f:metadata': { 'f:name': {} } }
 
-/** Of an object that is not tracked, all belongs to whoever was there before. */
+/** If an object has no managed fields yet, all its fields belong to the manager `before-first-apply`. */
 const entriesOf = (live: ApiObject, applier: FieldManager, typed: TypedBy): ManagedFieldsEntry[] =>
   live.metadata.managedFields ?? updateManagedFields(live, undefined, { ...applier, manager: 'before-first-apply' }, typed, [])
 

@@ -43,7 +43,7 @@ export const notSupported = (field: string, value: unknown, supported: readonly 
   fieldError(
     'FieldValueNotSupported',
     field,
-    `Unsupported value: ${typeof value === 'string' ? JSON.stringify(value) : render(value)}`, // Of a type of its own, and so as JSON.
+    `Unsupported value: ${typeof value === 'string' ? JSON.stringify(value) : render(value)}`, // Upstream prints typed strings as JSON.
     supported.length === 0 ? '' : `supported values: ${supported.map(quote).join(', ')}`
   )
 

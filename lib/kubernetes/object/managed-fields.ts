@@ -187,7 +187,7 @@ export function statedEntries(stated: ManagedFieldsEntry[] | undefined, live: Ma
   if (stated === undefined || deepEqual(stated, live)) return live
   if (stated.length === 0 || (stated.length === 1 && Object.values(stated[0] as object).every(value => value === ''))) return []
   if (entriesFault(stated) !== undefined) return live
-  const read = new Map<string, ManagedFieldsEntry>() // Of several of one manager, the last.
+  const read = new Map<string, ManagedFieldsEntry>() // The last entry of each manager wins.
   for (const entry of stated) read.set(managerOf(entry), { ...entry, fieldsV1: ordered(readFieldSet(entry.fieldsV1 ?? {}) ?? {}) })
   return sorted([...read.values()].filter(entry => !isEmptySet(entry.fieldsV1 ?? {})))
 }

@@ -87,7 +87,6 @@ export function validateMetadata(meta: ObjectMeta, rule: MetadataRule, path = 'm
   return [...errors, ...validateCommon(meta, path, rule.gates)]
 }
 
-/** Of that, the name and the prefix that it was generated from. */
 export function validateNames(meta: ObjectMeta, nameFaults: MetadataRule['nameFaults'], path = 'metadata'): FieldError[] {
   const errors: FieldError[] = []
   const { name, generateName } = meta

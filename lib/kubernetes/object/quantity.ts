@@ -102,7 +102,7 @@ export const fromUnits = (units: number, format: QuantityFormat = 'DecimalSI'): 
 
 interface Unit {
   readonly binary: boolean
-  readonly exponent: number // Of 10, or of 1024 where binary.
+  readonly exponent: number // A power of 10, or of 1024 for binary units.
   readonly format: QuantityFormat
 }
 

@@ -18,7 +18,7 @@ export interface Schema {
   readonly listMapKeys?: readonly string[]
   readonly intOrString?: true
   readonly preserveUnknownFields?: true
-  /** Of a struct or map, or of the field that holds one: replaced as a whole by server-side apply, or field by field (the default). */
+  /** For a struct or map, or a field that holds one: whether server-side apply replaces it whole or field by field (the default). */
   readonly mapType?: 'atomic' | 'granular'
   /** Filled in where absent. A list's map keys may rest on it (ServicePort.protocol). */
   readonly default?: unknown

@@ -104,5 +104,5 @@ export const wideColumn = (name: string, description: string, type: ColumnType =
 
 export const nameColumn: TableColumn = { ...column('Name', 'The name of the object, unique within its namespace.'), format: 'name' }
 export const ageColumn: TableColumn = column('Age', 'The time since the object was created.')
-/** Of kinds that upstream prints no other way. */
+/** For kinds that have no printer of their own upstream. */
 export const createdColumn: TableColumn = column('Created At', 'When the object was created.', 'date')

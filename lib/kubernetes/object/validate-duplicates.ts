@@ -103,7 +103,7 @@ function visitNames(text: string, visit: (path: () => string, isAgain: boolean) 
 }
 
 interface Level {
-  /** Of an object: the names so far; undefined for a list. */
+  /** The keys seen so far in an object. Undefined for a list. */
   readonly names: Set<string> | undefined
   name: string
   index: number

@@ -65,7 +65,6 @@ interface Fields {
   readonly second: number
 }
 
-/** Of digits. */
 function number(text: string, start: number, end: number): number {
   let value = 0
   for (let at = start; at < end; at++) value = value * 10 + text.charCodeAt(at) - 0x30

@@ -13,7 +13,7 @@ import { buildDocuments } from './version-3.js'
 
 export interface Machinery {
   readonly version: string
-  /** Of the kind that is the pattern. */
+  /** The operations of the kind that serves as a template. */
   readonly operations: readonly Operation[]
   readonly models: readonly Model[]
   readonly classes: Readonly<Record<string, string>>

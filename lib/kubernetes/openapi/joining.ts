@@ -5,7 +5,7 @@ import type { Json } from './model.js'
 
 const definition = '#/definitions/'
 
-/** Of a document of version 2. */
+/** A part of an OpenAPI v2 document. */
 export interface Part {
   readonly paths: Json
   readonly definitions: Json

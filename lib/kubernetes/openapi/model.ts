@@ -21,7 +21,7 @@ export interface Model {
 }
 
 export interface Models {
-  /** Of Kubernetes: `1.34`. */
+  /** The Kubernetes version, such as `1.34`. */
   readonly version: string
   readonly byName: ReadonlyMap<string, Model>
   readonly nameOfClass: ReadonlyMap<string, string>

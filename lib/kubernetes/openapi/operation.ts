@@ -11,7 +11,7 @@ export interface Operation {
   readonly queryParameters: readonly Parameter[]
   /** The class of the body: `V1Pod`; `any` for patches. */
   readonly body?: string
-  /** Of a patch: its forms, if not all of them. */
+  /** For a patch: the supported patch types, if not all are supported. */
   readonly patchTypes?: readonly string[]
   /** Classes of the answers, by status code. */
   readonly answers: Readonly<Record<string, string>>

@@ -19,7 +19,7 @@ export interface NameSource {
 }
 
 const aliasesMax = 8 // As many as resolvers follow.
-const recordsMax = 1_000 // Of one answer; a message of 64 KiB holds no more.
+const recordsMax = 1_000 // Per response. A 64 KiB message holds no more.
 const schemaVersion = '1.1.0'
 const zone = `.${clusterDomain}`
 const podName = /^([\da-f-]+)\.[^.]+\.pod$/
@@ -35,7 +35,7 @@ export function answerTo(question: DnsQuestion, source: NameSource): DnsAnswer {
   if (answer.status === 'SERVFAIL' || (last !== undefined && !isAlias)) return answer
   const name = (isAlias ? last.target : question.name).toLowerCase()
   const own = zones.find(one => isWithin(name, one))
-  // Of an alias that leaves the cluster nothing is denied: its client may ask elsewhere.
+  // An alias that points outside the cluster gets no negative response, so the client can resolve it elsewhere.
   return own === undefined && isAlias ? answer : { ...answer, authority: [authorityOf(own ?? '')] }
 }
 
@@ -49,7 +49,7 @@ export function isForeign({ name }: DnsQuestion, { status, records }: DnsAnswer)
 const isWithin = (name: string, parent: string): boolean => name === parent || name.endsWith(`.${parent}`)
 const authorityOf = (name: string): DnsRecord => ({ type: 'SOA', name, target: nameServer, mailbox: `hostmaster${zone}` })
 
-/** Of a name that is there, with these records. */
+/** Builds the response for a name that exists and has these records. */
 const chosen = (type: string, records: readonly DnsRecord[]): DnsAnswer => ({
   ...nothing,
   records: records.filter(record => type === 'ANY' || record.type === type).slice(0, recordsMax)

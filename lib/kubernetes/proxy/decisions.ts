@@ -5,7 +5,7 @@ import { joinHostPort } from '../../runtime/std/index.js'
 import type { Choice, ProxyMode } from './balancer.js'
 import type { Rule } from './rules.js'
 
-const decisionsMax = 256 // Of one kube-proxy; the oldest are forgotten.
+const decisionsMax = 256 // Per kube-proxy. The oldest are dropped.
 
 export interface Decision {
   readonly atMs: number // The cluster's clock.

@@ -15,7 +15,7 @@ export interface ServiceCall {
 
 const portGraceMs = 500 // The port itself ends the request at its timeout.
 
-/** Of a Service's rules, the one for its cluster IP at that port; or why no call can be answered. `ruleless`: why it has no rules. */
+/** Returns the Service's rule for its cluster IP and this port, or why a call would fail. `ruleless` says why it has no rules. */
 export function probedRule(rules: readonly Rule[], port: number | undefined, ruleless: string | undefined): Rule | string {
   if (ruleless !== undefined) return `it ${ruleless}`
   const rule = rules.find(({ listener }) => !listener.promised && listener.transport === 'TCP' && listener.port === (port ?? listener.port))

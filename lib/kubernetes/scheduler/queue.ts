@@ -26,7 +26,7 @@ interface Entry extends HeapMember {
   unschedulableCount: number
   errorCount: number
   sinceMs: number // It was put here or last failed.
-  order: number // Of those of one millisecond.
+  order: number // Breaks ties within one millisecond.
   dueMs: number // Its back-off ends.
 }
 

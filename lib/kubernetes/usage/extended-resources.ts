@@ -17,7 +17,7 @@ interface OwnerLike extends ApiObject {
 export const extendedOwnerOf = (claim: ApiObject): string | undefined =>
   claim.metadata.annotations?.[extendedClaimAnnotation] === 'true' ? controllerOf(claim)?.uid : undefined
 
-/** Of several classes that give the name, the newest counts, and then the first by name. */
+/** If several classes provide the resource, the newest wins, and then the first by name. */
 export function classOfResource<T extends ClassLike>(classes: Iterable<T>, resource: string): T | undefined {
   let found: T | undefined
   for (const one of classes) {

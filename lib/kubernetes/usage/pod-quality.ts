@@ -21,7 +21,7 @@ export function podQuality(spec: PodShape): Quality {
   return guaranteed ? 'Guaranteed' : 'Burstable'
 }
 
-/** Of a stored pod. What pod-level resources mean for it depends on the gates at its creation, so its status decides then. */
+/** The effect of pod-level resources depends on the gates at the pod's creation, so a stored pod that has them is classed by its status. */
 export const storedQuality = ({ spec, status }: Pick<PodLike, 'spec' | 'status'>): string =>
   (spec.resources && status?.qosClass) || podQuality(spec)
 

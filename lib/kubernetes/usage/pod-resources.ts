@@ -12,7 +12,7 @@ export const podRequests = (spec: PodShape): ReadonlyMap<string, Quantity> => su
 /** The same of their limits. */
 export const podLimits = (spec: PodShape): ReadonlyMap<string, Quantity> => sumOf(spec, container => container.resources?.limits)
 
-/** Of the whole pod: its own amounts count in place of its containers', and its overhead is added. */
+/** Pod-level amounts replace the sums over the containers, and the pod's overhead is added. */
 export function podTotals(spec: PodShape, kind: 'requests' | 'limits'): ReadonlyMap<string, Quantity> {
   const sums = sumOf(spec, container => container.resources?.[kind])
   for (const name in spec.resources?.[kind]) sums.delete(name)

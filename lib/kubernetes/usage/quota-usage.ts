@@ -21,7 +21,7 @@ const isHugePages = (name: string): boolean => name.startsWith('hugepages-')
 /** Every DeviceClass is a resource of this name. */
 export const implicitPrefix = 'deviceclass.resource.kubernetes.io/'
 export const ofDeviceClass = '.deviceclass.resource.k8s.io/devices'
-const devicesMax = 32 // Of a claim: what `All` may come to.
+const devicesMax = 32 // Per claim. `All` can allocate up to this many.
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 
 const readKinds = new Set(['pods', 'services', 'persistentvolumeclaims', 'resourceclaims'])
@@ -103,7 +103,7 @@ function addClaim(usage: Map<string, Quantity>, { metadata, spec, status }: Clai
   if (storageClass !== '') usage.set(ofClass('requests.storage'), size)
 }
 
-/** Of alternatives, the most that any asks for of a class. */
+/** Among alternatives, the largest request for each class counts. */
 function addDevices(usage: Map<string, Quantity>, { spec }: DeviceClaimLike): void {
   for (const { exactly, firstAvailable = [] } of spec.devices?.requests ?? []) {
     const counts = new Map<string, number>()

@@ -10,7 +10,6 @@ export function hashName(...texts: readonly string[]): string {
 
 export const hexHash = (...texts: readonly string[]): string => hexOf(sha256(texts.join('')))
 
-/** Of the VolumeAttachment. */
 export const attachmentName = ({ spec: { csi } }: PersistentVolume, node: string): string =>
   hashName(csi?.volumeHandle ?? '', csi?.driver ?? '', node)
 

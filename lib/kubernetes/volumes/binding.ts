@@ -10,10 +10,10 @@ export const annotations = {
   bindCompleted: 'pv.kubernetes.io/bind-completed',
   boundByController: 'pv.kubernetes.io/bound-by-controller',
   provisionedBy: 'pv.kubernetes.io/provisioned-by',
-  /** Of a claim: who is to make its volume. */
+  /** On a claim: the provisioner that should create its volume. */
   provisioner: 'volume.kubernetes.io/storage-provisioner',
   oldProvisioner: 'volume.beta.kubernetes.io/storage-provisioner',
-  /** Of a claim: the node that the scheduler has chosen for its first pod. */
+  /** On a claim: the node that the scheduler chose for its first pod. */
   selectedNode: 'volume.kubernetes.io/selected-node'
 } as const
 

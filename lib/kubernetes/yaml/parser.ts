@@ -19,7 +19,7 @@ export interface ScalarNode {
 export interface CollectionNode {
   readonly type: 'list' | 'map'
   readonly line: number
-  /** Of a map, keys and values take turns. */
+  /** In a map, keys and values alternate. */
   readonly items: YamlNode[]
 }
 

@@ -11,7 +11,7 @@ import type { Clocks, Wait } from './waits.js'
 /** A short wait, which is likely to be a retry or a poll; or a question to a port, whose answer may come at any moment. */
 export interface BriefWait {
   readonly address: string
-  /** Of a timer; else empty. */
+  /** The timer's name, or empty for other waits. */
   readonly name: string
   /** How long it is in all. 0 for a port. */
   readonly delayMs: number

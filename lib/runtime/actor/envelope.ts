@@ -32,7 +32,7 @@ export interface Envelope {
   readonly kind: Kind
   readonly from: string
   readonly to: string
-  /** Of the life that asked: the sender's for ask, open, cancel and credit; the receiver's for what comes back. 0: none. */
+  /** The requester's life: the sender's for ask, open, cancel and credit, and the receiver's for responses. 0 means none. */
   readonly life: number
   /** The request within that life. 0: none. */
   readonly id: number

@@ -17,7 +17,7 @@ export function farewell(member: Member, reason: string): Envelope[] {
   ]
 }
 
-/** Of a turn that waited for its save: an answer will not come; what it gave up stays given up. */
+/** Handles an effect of a turn that was waiting for its save: responses become failures, and cancellations are still sent. */
 function unsaid(effect: Effect, detail: string): Envelope[] {
   switch (effect.kind) {
     case 'cancel':
@@ -31,7 +31,7 @@ function unsaid(effect: Effect, detail: string): Envelope[] {
   }
 }
 
-/** Of the mailbox: it was never begun. */
+/** Fails a request that was still in the mailbox. The failure is definite, because handling never began. */
 function unheard(envelope: Envelope, detail: string): Envelope[] {
   const error: Failure = { code: 'down', definite: true, detail }
   return envelope.kind === 'ask' || envelope.kind === 'open' ? [failureFor(envelope, error)] : []

@@ -46,7 +46,7 @@ class MachineClock implements Clocks {
   rate = 1
   readonly #host: Clocks
   #setting = right
-  #aheadMs = 0 // Of the time of day, without the drift since it was last set.
+  #aheadMs = 0 // The wall clock's offset, excluding drift since it was last set.
   #changedMs = 0 // When it was last set, by the host's real clock.
   #shownMs = 0 // What its real clock showed then.
 

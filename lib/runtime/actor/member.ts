@@ -42,7 +42,7 @@ export class Member {
   readonly cell: Cell
   readonly mailbox: Mailbox
   readonly parent: string | undefined
-  readonly parentLife: number // Of a parent in this thread; 0: elsewhere, or none.
+  readonly parentLife: number // 0 if the parent is in another thread, or there is none.
   readonly children = new Set<string>()
   readonly watchers = new Set<string>() // Who is told of the end of this life.
   readonly monitors = new Set<string>() // Whose end this life asked to be told, and was not yet.

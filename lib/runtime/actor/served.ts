@@ -85,7 +85,7 @@ export class Served {
   }
 }
 
-/** Of 32 bits: lives ascend, and so do the numbers of requests of each; spread out, few meet. */
+/** A 32-bit hash. Lives and request IDs both count up, so the life is spread out to avoid collisions. */
 const numberOf = ({ life, id }: RequestName): number => Math.imul(life, 0x9e3779b1) ^ id
 
 const isOf = ({ request }: Service, { from, life, id }: RequestName): boolean =>

@@ -16,7 +16,7 @@ export const someMark: Mark = { sequence: 1, length: 1 }
 
 export interface FilePart {
   readonly bytes: Uint8Array // As many as were asked for, fewer only at the end of the file.
-  readonly fileBytes: number // Of the whole file.
+  readonly fileBytes: number // The size of the whole file.
 }
 
 /** What is wrong with a machine's disk, for all volumes on it. */

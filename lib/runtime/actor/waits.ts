@@ -55,7 +55,7 @@ export class Waits {
   readonly #due = { real: new Heap<Wait>(earlier), cluster: new Heap<Wait>(earlier) }
   readonly #timers = new Map<string, Wait>()
   #orderLast = 0
-  #rate = 1 // Of its machine's clocks.
+  #rate = 1 // The speed of the machine's clocks.
 
   constructor(clocks: Clocks) {
     this.#clocks = clocks

@@ -41,7 +41,7 @@ export type WorldChange =
   | { readonly fault: 'tearDisk'; readonly machine: string }
   /** Flips one bit of what a volume has synced: one machine's own, or the actor's. */
   | { readonly fault: 'corruptDisk'; readonly machine: string; readonly actor?: string }
-  /** Of a machine that is down, one volume loses files: any, or the actor's. */
+  /** One volume of a machine that is down loses files: the actor's volume if one is given, or else any. */
   | { readonly fault: 'loseFiles'; readonly machine: string; readonly loss: Loss; readonly actor?: string }
 
 /** Makes that change, and tells the trace and the onlooker that it was made. */

@@ -35,7 +35,7 @@ export class Lane {
   cut = false
   slow = 1 // Times the delay.
   jitterUs = 0 // Up to this much is added to each delay.
-  loss = 0 // Of 1.
+  loss = 0 // A probability from 0 to 1.
   duplicate = 0
   reorder = 0
 

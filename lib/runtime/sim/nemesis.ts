@@ -74,7 +74,7 @@ interface Draw {
 
 const nothing: Draw = { faults: [], ends: [] }
 const one = (fault: WorldChange, end?: WorldChange): Draw => ({ faults: [fault], ends: end === undefined ? [] : [end] })
-const onShare = 0.5 // Of kinds in a run.
+const onShare = 0.5 // The share of fault kinds that are enabled in a run.
 
 export class Nemesis {
   readonly on: readonly Trouble[]

@@ -20,7 +20,7 @@ export const networkDefaults: NetworkOptions = { delayUsMin: 100, delayUsMax: 10
 
 export const detectionUs = detectionMs * 1000
 
-const tailShare = 0.01 // Of deliveries between machines that take ten times as long.
+const tailShare = 0.01 // The share of deliveries between machines that take ten times as long.
 
 export interface Surroundings {
   lives(address: string): boolean

@@ -22,14 +22,14 @@ interface Flight {
   readonly cause: number
 }
 
-/** Of those that died in a mailbox with their reader nobody tells. */
+/** Needs a limit because messages that die in the mailbox of a dead actor are never reported. */
 const flightsMax = 100_000
 
 /** The world as its onlooker is told of it. */
 export class Observation {
   readonly #onlooker: Onlooker
   #flights = new Map<number, Flight>() // By stamp.
-  #former = new Map<number, Flight>() // Of longer ago: forgotten all at once, since a map that loses its oldest one by one becomes slow.
+  #former = new Map<number, Flight>() // Older messages, dropped all at once because deleting them one by one makes a Map slow.
   readonly #causes = new Map<string, number>() // The message that each actor handled last.
   readonly #spawned = new Map<string, number>() // The same, of the parents of those that are about to start.
   readonly #actors = new Map<string, ActorRecord>()
@@ -51,7 +51,7 @@ export class Observation {
     return this.#world.timeline.nowUs
   }
 
-  /** Of one thread. `nowUs`: when its turn is, and when what it sends leaves. */
+  /** Creates one thread's tracer. `nowUs` gives the time of its turn, which is also when its messages leave. */
   tracer(nowUs: () => number): Tracer {
     return {
       sent: ({ from, stamp = 0 }) => {

@@ -39,7 +39,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
   starting = false
   held = false // Paused.
   touched = false
-  next: SimThread | undefined // Of those touched.
+  next: SimThread | undefined // The link in the chain of touched threads.
   /** When the last of those that can be reached has heard of the end of a generation: a notice that came
    * after the next one began would be taken for its end. */
   toldUs = 0

@@ -44,9 +44,9 @@ export type PortMaker = (owner: string, post: (type: string, body: unknown) => v
 export interface Handover {
   /** Packs and unpacks a body as the wire does. Absent: bodies are frozen, and what does not freeze is copied. */
   readonly wireCopy?: (body: unknown) => unknown
-  /** Of seeds in which all bodies between threads are copied so, and frozen. Default: a tenth. */
+  /** The share of seeds in which all bodies between threads are copied this way and frozen. Default: 0.1. */
   readonly wireCopyShare?: number
-  /** Of seeds in which bodies are handed over frozen; in the rest as they are, which is fastest. Default: a fifth. */
+  /** The share of seeds in which bodies are frozen. The other seeds pass them unchanged, which is fastest. Default: 0.2. */
   readonly freezeShare?: number
 }
 

@@ -40,7 +40,7 @@ export function compacted(bytes: Uint8Array): Uint8Array {
   return out.taken()
 }
 
-/** Of the whole: what `expanded` will give. */
+/** The length of the result of `expanded`. */
 export const expandedLength = (compact: Uint8Array, from = 0): number => new Input(compact, from).number()
 
 /** `from`: where the compact bytes begin. `bytesMax`: only the beginning. */
@@ -65,7 +65,7 @@ export function expanded(compact: Uint8Array, from = 0, bytesMax: number = Numbe
   return bytes
 }
 
-/** Of a few bytes a loop is faster than what the engine has. */
+/** Up to this many bytes, a loop copies faster than the engine's built-in methods. */
 const copiedByHandMax = 48
 
 function copy(source: Uint8Array, from: number, to: number, target: Uint8Array, at: number): void {

@@ -8,7 +8,7 @@ export interface Family {
 }
 
 export interface Sample {
-  /** Of a histogram: `_bucket`, `_sum`, `_count`. */
+  /** For a histogram: `_bucket`, `_sum` or `_count`. */
   readonly suffix?: string
   readonly labels: Labels
   readonly value: number

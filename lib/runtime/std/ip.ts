@@ -16,7 +16,6 @@ const hexGroup = /^[\da-f]{1,4}$/i
 
 export type IpFamily = 'IPv4' | 'IPv6'
 
-/** Of an address, or a range of them. */
 export const familyOf = (text: string): IpFamily => (text.includes(':') ? 'IPv6' : 'IPv4')
 
 /** `10.0.0.1:80`, `[fd00::1]:80` */

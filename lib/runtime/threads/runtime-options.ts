@@ -4,7 +4,7 @@ import type { PortTable } from './port-services.js'
 import type { Roster } from './worker.js'
 
 export interface HeapLimits {
-  /** Of its heap and what lies outside it. A thread is ended at seven tenths of this. */
+  /** Covers heap and off-heap memory. A thread is terminated at 70% of this. */
   readonly budgetBytes: number
   /** The most room for what is new: V8's young generation. */
   readonly youngBytes: number
@@ -19,7 +19,7 @@ export interface RuntimeOptions {
   readonly seed?: number
   readonly clusterMs?: number // Where cluster time starts; default: now.
   readonly scale?: number
-  readonly heapBudgetBytes?: number // Of each thread.
+  readonly heapBudgetBytes?: number // Per thread.
   /** What is otherwise for a thread that is started for that actor. */
   readonly heapLimitsOf?: (actor: string) => Partial<HeapLimits>
   readonly hungAfterMs?: number

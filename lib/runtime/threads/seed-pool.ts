@@ -27,7 +27,7 @@ export interface SeedFailure {
   readonly error: string
 }
 
-const heapMbMax = 1024 // Of a worker.
+const heapMbMax = 1024 // Per worker.
 /** A run keeps most of what it makes until it is judged: in V8's default of 48 it would be copied again and again, a seventh of the time. */
 const youngHeapMbMax = 192
 

@@ -24,7 +24,7 @@ export interface WorkerSetup {
   readonly rosterUrl: string
   readonly journalRoot: string
   readonly logFile: string | undefined
-  readonly seed: number // Of what its actors draw.
+  readonly seed: number // Seeds the random numbers of the thread's actors.
   readonly heapBudgetBytes: number
   readonly trace: TraceSetup | undefined
 }

@@ -50,7 +50,7 @@ const isRequest = (body: unknown): body is Request => isFields(body) && typeof b
 const isOpening = (body: unknown): body is readonly [number, unknown] =>
   Array.isArray(body) && body.length === 2 && typeof body[0] === 'number' && isFields(body[1])
 
-/** Of an event of the store: what became of which key. */
+/** Whether the value is a store event, which says what happened to a key. */
 const isEvent = (value: Fields): value is Fields & { readonly kv: { readonly key: string } } =>
   typeof value.type === 'string' && isFields(value.kv) && typeof value.kv.key === 'string'
 
@@ -78,7 +78,7 @@ function said(value: unknown, depth: number): string {
 const isFields = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
 
-/** Of things that have a type: which, and how many. */
+/** Summarizes values that have a `type` by counting each type. */
 function listed(values: readonly unknown[], depth: number): string {
   if (values.length === 0) return 'none'
   if (values.length === 1 && depth > 0) return said(values[0], depth)

@@ -2,7 +2,7 @@
 
 import type { ObjectRecord } from './record.js'
 
-/** Of a Secret only the names of what it holds. */
+/** Keeps only the key names of a Secret's data. */
 export function discreet(record: ObjectRecord): ObjectRecord {
   const { object } = record
   if (object?.kind !== 'Secret') return record

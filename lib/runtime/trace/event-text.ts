@@ -1,7 +1,7 @@
 // Event text: what a watch of the Kubernetes API tells, in words that can be read back: `revision 43: MODIFIED Pod default/web-1`.
 
 const bytesMax = 64 << 10 // More at once is the state at a watch's beginning: it says how much it is.
-const eventsMax = 3 // Of one message.
+const eventsMax = 3 // How many events of one message are described.
 
 interface WatchEvent {
   readonly type: string
@@ -30,7 +30,7 @@ export function eventText(body: unknown): string | undefined {
 export interface ToldEvents {
   /** Up to which the watcher knows everything it asked for. */
   readonly revision: number
-  /** Of the first event: `Pod`. */
+  /** The object kind in the first event, such as `Pod`. */
   readonly kind: string
 }
 

@@ -80,7 +80,7 @@ const isSpan = (value: unknown): boolean =>
   isFields(value) && isTime(value.fromUs) && isTime(value.toUs) && Number(value.fromUs) < Number(value.toUs)
 const isOwners = (value: unknown): boolean => Array.isArray(value) && value.every(isFields)
 
-/** Of its metadata what every view reads; the rest depends on its kind. */
+/** Checks the metadata that every view reads. The other fields depend on the kind. */
 function isTraced(value: unknown): boolean {
   if (!isFields(value) || !isText(value.kind) || !isText(value.apiVersion) || !isFields(value.metadata)) return false
   const { name, namespace, labels, annotations, ownerReferences } = value.metadata

@@ -1,6 +1,6 @@
 // Raft text: what the members of a store tell each other, in words that can be read back: `vote term 2 lastIndex 30 lastTerm 1`.
 
-const messagesMax = 6 // Of one batch.
+const messagesMax = 6 // How many messages of one batch are described.
 
 export interface RaftWords {
   readonly type: string

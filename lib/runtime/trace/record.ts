@@ -44,12 +44,12 @@ export interface MessageRecord {
   readonly to: string
   /** As an envelope's: `tell`, `ask`, `answer`, `items` and so on. */
   readonly kind: string
-  /** Of a tell, an ask and what opens a stream: the name of the message. */
+  /** The message name, for a tell, an ask or the opening of a stream. */
   readonly type: string
   /** What it says, in a line; empty: not kept. */
   readonly text: string
   readonly isLost?: boolean
-  /** Of what is said in a stream once it is open, and closes it: which of its consumer's streams, see `streamOf`. Absent: of none. */
+  /** For messages within an open stream or closing it: which of the consumer's streams they belong to. See `streamOf`. */
   readonly stream?: number
 }
 
@@ -97,7 +97,7 @@ export interface ObjectRecord {
   readonly object: TracedObject | null
 }
 
-/** Of its metadata all but `managedFields`. */
+/** The metadata omits `managedFields`. */
 export interface TracedObject {
   readonly apiVersion: string
   readonly kind: string

@@ -14,13 +14,13 @@ export const authLimits = {
   rolesPerUserMax: 1_000,
   permissionsPerRoleMax: 1_000,
   nameLengthMax: 1_024, // In characters.
-  keyLengthMax: 4_096, // Of a permission, and of its end.
+  keyLengthMax: 4_096, // Applies to a permission's key and to its range end.
   passwordLengthMax: 1_024
 } as const
 
 export interface User {
   readonly name: string
-  /** Of its password; undefined: it has none. */
+  /** The password hash, or undefined if the user has no password. */
   readonly hash: string | undefined
   readonly roles: readonly string[] // Ascending.
 }

@@ -58,7 +58,6 @@ function intervalOf({ key, end = '' }: Keys): Interval {
   return { begin: key, end: end === openEnd ? undefined : end }
 }
 
-/** Of ends. */
 const isBefore = (a: string | undefined, b: string | undefined): boolean => a !== undefined && (b === undefined || a < b)
 
 function merged(intervals: readonly Interval[]): Interval[] {

@@ -13,7 +13,7 @@ const encoder = new TextEncoder()
 
 export function* compactionLoop(ctx: EtcdContext, connection: EtcdConnection, everyMs: number): Flow<void> {
   let turn = 0 // The version of the key, as far as known.
-  let revision = 0 // Of a period ago.
+  let revision = 0 // The revision one period ago.
   for (;;) {
     yield* sleep('real', everyMs)
     const answer = yield* connection.call<EtcdTxnResponse>(etcdMethods.txn, agreement(turn, revision), callTimeoutMs, false)

@@ -39,7 +39,7 @@ export interface EtcdMember {
 export const requireLeader = { hasleader: 'true' }
 
 const connectTimeoutMs = 5_000
-/** Of each call of a verification, where another member could be tried instead. */
+/** Timeout for each verification call when another member could be tried instead. */
 const verifyTimeoutMs = 2_000
 /** As etcd's own limit for a request. */
 const soleVerifyTimeoutMs = 7_000

@@ -1,6 +1,6 @@
-// Failures: what etcd says when it cannot (api/v3rpc/rpctypes/error.go), in the words of StorageProtocol.
+// Translates etcd's errors (api/v3rpc/rpctypes/error.go) into StorageProtocol failures.
 //
-// Of a write the port tells whether it may have happened; that is kept, but where etcd's text says more than its code.
+// The port reports whether a failed write may have taken effect. That is kept, unless etcd's message says more than its code.
 
 import { doubt, type Failure, type Refusal, refuse } from '../../runtime/actor/index.js'
 

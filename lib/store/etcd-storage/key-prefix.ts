@@ -7,7 +7,7 @@ export interface EtcdRange {
   readonly end: string | undefined
 }
 
-/** Of the whole etcd; asked of us, every key that is ours. */
+/** etcd's range for all keys. In a request to this storage, it means all keys under the prefix. */
 export const everyKey: EtcdRange = { key: '\0', end: '\0' }
 
 const registryPrefix = '/registry'

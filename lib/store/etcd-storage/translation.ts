@@ -83,7 +83,7 @@ export class Translation {
     })
   }
 
-  /** Of a response with events: etcd splits no revision, so that up to its last one everything was told. Without: progress. */
+  /** etcd never splits a revision, so a response with events is complete up to its last one. An empty response reports progress. */
   watchBatch({ events, header }: EtcdWatchResponse, packed = false): StoreWatchBatch {
     const last = events.at(-1)?.kv?.modRevision
     const told = events.flatMap(event => this.#event(event))

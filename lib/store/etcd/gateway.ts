@@ -115,13 +115,12 @@ export class Gateway {
     return this.options.store
   }
 
-  /** Of an answer: the store's revision at that point. */
   header(revision: number): Header {
     if (revision > this.#revision) this.#revision = revision
     return { clusterId: this.clusterId, memberId: this.memberId, revision, raftTerm: this.term }
   }
 
-  /** Of an answer that has no revision of its own: the newest that is known here. */
+  /** The newest revision known here, for responses that have none of their own. */
   get revisionKnown(): number {
     return this.#revision
   }

@@ -9,7 +9,7 @@ import type { CompareMessage, DeleteRangeRequest, PutRequest, RangeRequest, Requ
 import { Fault, faultOf, type Unary } from './method.js'
 
 const opsMax = 128 // As etcd's --max-txn-ops: of compares, and of each branch.
-const depthMax = 16 // Of transactions in transactions; etcd has no limit but the size of a request.
+const depthMax = 16 // Nesting limit for transactions. etcd limits only the size of a request.
 const emptyOp = new Fault(faults.keyNotFound) // As etcd says of an operation that is none.
 
 export const kv: Readonly<Record<string, Unary>> = {

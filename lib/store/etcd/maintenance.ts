@@ -6,7 +6,7 @@ import { faults } from './errors.js'
 import type { Gateway } from './gateway.js'
 import { Fault, faultOf, type Unary } from './method.js'
 
-/** Of etcd's API that this is; what follows the plus says that it is not etcd. */
+/** The etcd API version that is implemented. The suffix shows that this is not etcd. */
 const version = '3.5.0+kabuki'
 const alarmTypes = [undefined, 'noSpace', 'corrupt'] as const
 const actions = ['get', 'activate', 'deactivate'] as const

@@ -52,7 +52,7 @@ export function misfitOfNeed(clock: Clock, replica: Replica, asked: StoreCaller 
 export const misfitOfRead = (clock: Clock, replica: Replica, { caller, key, end }: StoreRange & StoreAsked): Refusal | undefined =>
   caller === undefined ? undefined : misfitOfNeed(clock, replica, caller, { key, end })
 
-/** Of somebody whom another member knows by that name; undefined: none from outside. As etcd: root may with any lease. */
+/** Checks a user that another member authenticated. Undefined means an internal caller. As in etcd, root may use any lease. */
 export function misfitOfLeaseBy(
   replica: Replica,
   user: string | undefined,

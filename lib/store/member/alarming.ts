@@ -35,7 +35,7 @@ export const alarmHandlers = {
     replica?.raft.isLeader === true ? list(ctx, replica, filter) : refuse('no leader', 'it leads no more')
 }
 
-/** Of the leader, who is told of full disks. */
+/** Runs on the leader, because members report full disks to it. */
 function list(ctx: MemberTurn, replica: Replica, filter: AlarmFilter): Later<any> | Refusal {
   return confirmed(ctx, replica, later => ctx.answer(later, { alarms: alarmsOf(ctx, replica, filter), revision: replica.mvcc.revision }))
 }

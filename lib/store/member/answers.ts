@@ -133,7 +133,7 @@ export function misfitOfTxn(txn: Txn, bytesMax: number): Refusal | undefined {
   return bytesOfTxn(txn) > bytesMax ? refuse('request too large', 'etcdserver: request is too large') : undefined
 }
 
-/** Of keys and values, as they were before they were packed. */
+/** The size of the keys and values before packing. */
 function bytesOfTxn({ compares, success, failure }: Txn): number {
   let bytes = 0
   for (const { key } of compares) bytes += key.length

@@ -14,7 +14,7 @@ import type { Replica } from './replica.js'
 
 export const corruptionCheckEveryMsDefault = 10 * 60_000
 const hashTimeoutMs = 60_000
-/** Of hashing, between two turns: about 10 ms. */
+/** How many parts are hashed per turn, which takes about 10 ms. */
 const partsPerTurn = 4
 
 export const hashHandlers = {
@@ -30,7 +30,7 @@ function misfitOfHash({ revision: newest, compactRevision }: Mvcc, revision: num
   return undefined
 }
 
-/** Of the state as it is now, in several turns if it is large: a leader that is silent for tenths of a second is deposed. */
+/** Hashes the current state, over several turns if it is large, because a leader that is silent for tenths of a second is deposed. */
 function* hashInParts(mvcc: Mvcc, revision: number): Flow<StoreHash> {
   const parts = hashing(mvcc, revision)
   for (let count = 1; ; count++) {

@@ -6,7 +6,7 @@ import { concatBytes } from '../../runtime/std/index.js'
 import type { StoreMemberProtocol } from './protocol.js'
 import { type SnapshotContent, type SnapshotFault, SnapshotReader } from './snapshot-file.js'
 
-export const fileTimeoutMs = 60_000 // Of one message to the disk.
+export const fileTimeoutMs = 60_000 // Per request to the disk.
 export const partBytesMax = 1 << 20
 export const noSuchFile: SnapshotFault = { fault: 'damaged', reason: 'there is no such file' }
 

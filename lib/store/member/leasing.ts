@@ -22,13 +22,13 @@ export interface LeaseLimits {
   readonly ttlSecondsMin: number
   /** What every lease is given when a leader begins: an election's time, in which nobody could be kept alive. */
   readonly extensionMs: number
-  /** Of leases so long that a part of their time is more. */
+  /** The longest interval between checkpoints. It matters only for long leases. */
   readonly checkpointEveryMs: number
 }
 
 export interface Leasing {
   readonly limits: LeaseLimits
-  /** Of the term this member leads, from the first entry of it that was applied here. */
+  /** Set while this member leads, from the moment that it applies the first entry of its term. */
   clock: LeaseClock | undefined
   term: number
   checkpointMs: number // When leases are to be looked through for checkpoints.
@@ -164,7 +164,7 @@ function renew(ctx: MemberTurn, replica: Replica, { id, user }: { readonly id: n
   })
 }
 
-/** Of a revocation that says to a renewal that it came too late. */
+/** Turns the result of a revocation into the response to a renewal that came too late. */
 const goneAnswer: Parameters<typeof enter>[2]['answer'] = (result, revision) =>
   result.type === 'failed' && result.code !== 'leaseNotFound' ? refusalOf(result) : { ttlSeconds: 0, revision }
 

@@ -7,7 +7,7 @@ import type { StoreMemberProtocol } from './protocol.js'
 
 export interface RecoveryArgs {
   readonly clusterId: string
-  /** Of the store as it was founded: the same for each member, ever. Who is a member now is in the state. */
+  /** The founding members, which are the same on every member and never change. The current membership is in the state. */
   readonly members: readonly string[]
   /** Those that had saved something when the cluster was started. None of them is new, whatever its disk says. */
   readonly knownMembers?: readonly string[]

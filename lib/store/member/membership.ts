@@ -58,7 +58,7 @@ export interface StoreMembers {
 /** What became of a replacement so far: to be asked for again until it is `replaced`. */
 export interface StoreReplacement extends StoreMembers {
   readonly step: ReplacementStep
-  /** Of those to come, who is no voter yet: how many entries it has, and how many there are. */
+  /** The new members that are not voters yet, with how many entries each has and how many there are. */
   readonly learning: readonly { readonly address: string; readonly has: number; readonly of: number }[]
 }
 

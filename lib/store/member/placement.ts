@@ -19,7 +19,7 @@ export interface Beside {
 
 export interface Placer {
   readonly supervisor: Ref<StorePlace>
-  /** Of the store of each member. */
+  /** The arguments for each member's store actor. */
   readonly args: unknown
   readonly beside: readonly Beside[]
 }

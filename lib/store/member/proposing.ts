@@ -53,7 +53,7 @@ export const proposeHandlers = {
     replica?.raft.isLeader === true ? propose(ctx, replica, proposal, proposal.by) : refuse('no leader', 'it leads no more')
 }
 
-/** Of a leader. */
+/** Runs only on the leader. */
 export function propose(ctx: MemberTurn, replica: Replica, command: Proposal, caller?: Caller): any {
   if ((replica.room.isFull || isMajorityFull(ctx, replica)) && !makesRoom.has(command.type)) return noSpaceLeft()
   const raiseAlarm = (): void => enterUnasked(replica, { type: 'alarm', action: 'activate', member: ctx.self, alarm: 'noSpace' })

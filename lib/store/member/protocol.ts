@@ -60,7 +60,7 @@ export interface StoreMemberProtocol extends StoreProtocol {
   replaceMembers(wish: Replacement & StoreAsked): StoreReplacement
   /** One of the five above, passed on by a member that does not lead; never passed on again. */
   decideMembers(asked: { readonly request: MembersRequest; readonly body: unknown }): StoreMembers
-  /** Of the leader only. Answered when the other leads. */
+  /** Only the leader accepts this. It responds once the other member leads. */
   transferLeadership(to: { readonly to: string } & StoreAsked): object
   /** That member was removed, with that entry or one before: it is to pass that on, and to stop. */
   removed(by: { readonly decided: Decided }): void

@@ -28,7 +28,7 @@ export interface Replacement {
 /** How a leader sees the members. */
 export interface MembersView {
   readonly membership: Membership
-  /** Of the leader's log, so many entries. */
+  /** The number of entries in the leader's log. */
   readonly saved: number
   /** How many of them a member has. */
   readonly has: (address: string) => number
@@ -46,7 +46,7 @@ export interface ReplacementPlan {
 
 /** As many as a store should have (etcd: no more than seven). */
 export const replacedMax = 7
-/** Of what the leader has, before a learner may vote: as etcd. */
+/** The share of the leader's log that a learner needs before it may vote, as in etcd. */
 const inSyncShare = 0.9
 /** And of a long log no more than that many entries: until the new voters have them nothing is decided. */
 const behindMax = 1000
@@ -128,6 +128,6 @@ function changeOf(changes: readonly MembershipChange[]): ProposedChange {
 const unhealthy = (ailing: readonly string[]): Refusal =>
   refuse('unhealthy', `etcdserver: unhealthy cluster: ${ailing.join(' ')} ${ailing.length === 1 ? 'does' : 'do'} not answer`)
 
-/** Of those to come, who still learns, and how far each is. */
+/** Lists the new members that are still learners, with their progress. */
 export const learningOf = ({ add }: Replacement, view: MembersView): { address: string; has: number; of: number }[] =>
   add.filter(address => !isVoterOf(view.membership, address)).map(address => ({ address, has: view.has(address), of: view.saved }))

@@ -22,7 +22,7 @@ export interface Room {
   isAsking: boolean
   wantedBytes: number // Beyond what there was, since it was last asked for.
   spentBytes: number // Since it was last asked for.
-  takenBytes: number // Of entries that Raft has, to be saved with this batch.
+  takenBytes: number // Entries that Raft has accepted and that this batch will save.
   readonly held: Message[] // Appends that wait until there is room.
   heldBytes: number
 }

@@ -118,8 +118,8 @@ export class SnapshotReader {
   readonly #restoration = new Restoration()
   #rest: Uint8Array[] = [] // Parts, or what is left of one, that are not a whole chunk yet.
   #restBytes = 0
-  #neededBytes = preambleBytes // Of the rest, before there is anything to be read.
-  #offset = 0 // Of the rest in the file.
+  #neededBytes = preambleBytes // Buffered bytes needed before reading can go on.
+  #offset = 0 // The file offset of the buffered rest.
   #version = snapshotFormatVersion
   #chunks = 0
   #frames = 0

@@ -18,7 +18,7 @@ export interface ReceivedSnapshot extends SnapshotContent {
 }
 export interface ReceivingFailure {
   readonly failure: 'unreachable' | 'not written' | 'damaged'
-  readonly index: number // Of the file.
+  readonly index: number // The snapshot's log index.
   readonly detail: string
   /** Who was asked has none of that index or later. */
   readonly isMissing?: boolean
@@ -29,7 +29,7 @@ type InstallSnapshot = Extract<Message, { type: 'snapshot' }>
 
 const partTimeoutMs = 2_000
 const partRetryMs = 100
-const triesMax = 5 // Of one part.
+const triesMax = 5 // Per part.
 const retryMs = 1000 // After a file could not be written.
 
 /** The newest snapshot of that member, at that index or later. */

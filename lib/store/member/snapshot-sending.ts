@@ -13,7 +13,7 @@ import type { Replica } from './replica.js'
 import { snapshotFileName } from './snapshotting.js'
 
 export interface SnapshotPart {
-  readonly index: number // Of the file.
+  readonly index: number // The snapshot's log index.
   readonly fileBytes: number
   readonly bytes: Uint8Array
 }

@@ -12,7 +12,7 @@ import { type Replica, saveBatch } from './replica.js'
 import { type SnapshotHeader, snapshotFile } from './snapshot-file.js'
 import { isBeingSent } from './snapshot-sending.js'
 
-/** Of what was applied since the last snapshot, while the state is small. */
+/** Limits on what is applied between two snapshots while the state is small. */
 export interface SnapshotLimits {
   readonly entriesMax: number
   readonly bytesMax: number
@@ -20,7 +20,7 @@ export interface SnapshotLimits {
 
 export const snapshotLimits: SnapshotLimits = { entriesMax: 20_000, bytesMax: 32 << 20 }
 
-/** Of a larger state the limits are as many times higher: a snapshot is worth writing once it takes half of the log that it replaces. */
+/** Above this size, the limits grow with the state: a snapshot is worth writing once it is half the size of the log it replaces. */
 const smallStateBytes = 16 << 20
 /** At most: a start reads all that follows the last snapshot, and until the next one it takes room on the disk. */
 const timesMax = 8
@@ -40,7 +40,9 @@ export function snapshotDue(
   return applied.index - applied.snapshotIndex >= times * entriesMax || applied.bytesSinceSnapshot >= times * bytesMax
 }
 
-/** Of the state as it is at the call, written in several turns if it is large: a member that is silent for tenths of a second is deposed. */
+/**
+ * Saves the state as of this call, over several turns if it is large, because a member that is silent for tenths of a second is deposed.
+ */
 export function* takeSnapshot(ctx: Context<StoreMemberProtocol, any>, replica: Replica): Flow<void> {
   replica.snapshotting = true
   const meta = replica.raft.snapshotMeta(replica.applied.index)

@@ -14,7 +14,7 @@ export interface StoreStatus {
   readonly appliedIndex: number
   readonly revision: number
   readonly compactRevision: number
-  /** Of all versions that can be read; the process keeps its state in memory, and nothing else in that place. */
+  /** The size of all readable versions. The state is held in memory, with no unused space. */
   readonly dbBytes: number
   readonly dbBytesInUse: number
   readonly isLearner: boolean

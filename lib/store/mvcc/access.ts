@@ -39,7 +39,7 @@ function misfitOf(store: Guarded, caller: Caller, command: Command): AuthFailure
   }
 }
 
-/** Of all its compares, and of both branches. A transaction without any needs nothing, as in etcd. */
+/** Checks all compares and both branches. An empty transaction needs no permission, as in etcd. */
 export function misfitOfTxnAccess(store: Guarded, caller: Caller, { compares, success, failure }: Txn): AuthFailureCode | undefined {
   for (const compare of compares) {
     const misfit = store.auth.misfitOfKeys(caller, compare, 'read')
@@ -79,7 +79,7 @@ function misfitOfPut(store: Guarded, caller: Caller, { key, lease = 0, prevKv }:
 const misfitOfDelete = ({ auth }: Guarded, caller: Caller, { key, end, prevKv }: Delete): AuthFailureCode | undefined =>
   auth.misfitOfKeys(caller, { key, end }, 'write') ?? (prevKv === true ? auth.misfitOfKeys(caller, { key, end }, 'read') : undefined)
 
-/** Of all its keys. Root may do so with any; so may everybody with one that has none, or that there is not. */
+/** Checks all the lease's keys. Root may use any lease, and anybody may use one that has no keys or does not exist. */
 export function misfitOfLease(
   { auth, leases }: Guarded,
   caller: Caller,

@@ -69,7 +69,7 @@ export function costOf(command: Command): number {
   return command.type === 'txn' ? costOfOp(command) : 0
 }
 
-/** Of the branch that costs more. */
+/** A transaction costs as much as its more expensive branch. */
 function costOfOp(op: Op): number {
   if (op.type === 'put') return recordBytes + op.key.length + op.value.length
   if (op.type !== 'txn') return 0

@@ -143,7 +143,7 @@ export class ByteReader {
 
   /** A copy: a view would keep all the bytes it came with alive. */
   value(): Uint8Array {
-    return new Uint8Array(this.view()) // Of a Buffer `slice` is a view.
+    return new Uint8Array(this.view()) // `slice` would not copy a Buffer.
   }
 
   view(): Uint8Array {

@@ -37,7 +37,7 @@ const targets = ['version', 'create', 'mod', 'lease', 'value'] as const
 const putFlag = { lease: 1, prevKv: 2, ignoreValue: 4, ignoreLease: 8 } as const
 const rangeFlag = { end: 1, revision: 2, limit: 4, keysOnly: 8, countOnly: 16, prevKv: 32, refined: 64 } as const
 const alarmFlag = { activate: 1, member: 2, alarm: 4 } as const
-/** Of a key's numbers none is below 0: all below it are alike. */
+/** A key's numbers are never negative, so all negative operands compare alike. */
 const compareMin = -1
 
 export class CommandWriter {
@@ -223,7 +223,7 @@ export class CommandReader {
   #compareMin = compareMin
   life = ''
   number = 0
-  /** Of the command that was read last; undefined: none of outside. */
+  /** The caller of the last command read, or undefined for an internal command. */
   caller: Caller | undefined
 
   /** Begins with the bytes of another entry. */

@@ -6,7 +6,7 @@
 
 import { keyOfBytes } from './key.js'
 
-/** Of a value and of a base. */
+/** Size limit for both a value and its base. */
 export const deltaValueBytesMax = 32 << 10
 
 const wordBytes = 8 // The shortest copy.

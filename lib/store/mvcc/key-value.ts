@@ -14,7 +14,7 @@ export interface KeyValue {
 
 export interface Event {
   readonly type: 'put' | 'delete'
-  /** Of a delete: the key and the revision, all else zero, as in etcd. */
+  /** For a delete, only the key and the revision are set and the rest is zero, as in etcd. */
   readonly kv: KeyValue
   readonly prev?: KeyValue
 }

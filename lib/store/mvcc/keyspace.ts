@@ -22,7 +22,7 @@ const liveBytesOfVersion = (kv: KeyValue | undefined): number =>
 
 /** So much of the newest changes stays as it came. Little, so that the entries they came in are still young when they become garbage. */
 const recentBytesMax = 256 << 10
-/** Of one call: a few milliseconds. */
+/** Limit per call, which takes a few milliseconds. */
 const shrunkBytesMax = 2 << 20
 
 /** A list that grows has room for sixteen more, which most keys never need: it takes more than all else that is kept of a key. */
@@ -81,11 +81,11 @@ export class Keyspace {
   get keys(): number {
     return this.#points.size
   }
-  /** Of the values of all changes since the compaction. */
+  /** The size of the values of all changes since the last compaction. */
   get logBytes(): number {
     return this.#logBytes
   }
-  /** Of all versions that can be read: what a quota bounds. */
+  /** The size of all readable versions. The quota limits this. */
   get bytes(): number {
     return this.#bytes
   }

@@ -20,11 +20,11 @@ interface Deadline extends HeapMember {
   markedMs: number
   /** Somebody renews it: after half its time it is late, and not before. */
   isKeptAlive: boolean
-  /** Of the last proposed that was not taken back since; 0: none. */
+  /** The last proposed checkpoint that has not been withdrawn, or 0. */
   checkpoint: number
 }
 
-/** Of its time to live: how old a checkpoint may get. Who keeps a lease alive does so after a third of it (etcd's client). */
+/** How old a checkpoint may get, as a share of the TTL. etcd's client renews a lease after a third of its TTL. */
 const checkpointPart = { keptAlive: 1 / 2, neglected: 1 / 10 }
 const checkpointMsMin = 1_000
 

@@ -18,7 +18,7 @@ import type { RangeQuery, RangeResult } from './range-query.js'
 import { doCompare, misfitOfOps, txnOpsMaxDefault } from './txn.js'
 
 export interface MvccOptions {
-  /** Of the compares and of each branch. Must be the same on every member. */
+  /** Applies to the compares and to each branch. It must be the same on every member. */
   readonly txnOpsMax?: number
 }
 export type Answer = (life: string, number: number, result: CommandResult) => void
@@ -39,7 +39,7 @@ export class Mvcc {
   readonly #commands = new CommandReader()
   #revision = 1 // As etcd: the first change is of revision 2.
   #compactRevision = 0
-  #changes = 0 // Of the command being applied.
+  #changes = 0 // Changes made by the command being applied.
   /** Called before history goes, so that a reader of the log can take what it has not seen. It must not change anything. */
   beforeCompaction: (() => void) | undefined
 

@@ -29,7 +29,7 @@ export interface RangeQuery {
 
 export interface RangeResult {
   readonly kvs: readonly KeyValue[]
-  /** Of all keys in the range, whatever the limit and the bounds. */
+  /** The number of keys in the range, regardless of the limit and the revision bounds. */
   readonly count: number
   readonly more: boolean
 }

@@ -19,7 +19,7 @@ const deltasPerBaseMax = 16
 const skipsMax = 63
 /** A shorter value takes less as a string than the buffer of a Uint8Array does. */
 const ownBufferBytesMin = 256
-/** Of a buffer that a value keeps alive, so much may be of others. */
+/** How many bytes of other data a value may keep alive by sharing a buffer. */
 const sharedBytesMax = 512
 
 interface Group {

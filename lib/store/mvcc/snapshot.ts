@@ -60,7 +60,7 @@ export function snapshot(store: Mvcc): Generator<Uint8Array, void, undefined> {
   })
 }
 
-/** Of all that can be read up to `revision` (0: the current one). Members at the same revisions must agree. */
+/** Hashes everything readable up to `revision` (0 means the current one). Members at the same revisions must agree. */
 export function hashOf(store: Mvcc, revision = 0): StoreHash {
   const parts = hashing(store, revision)
   for (;;) {

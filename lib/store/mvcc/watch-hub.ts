@@ -24,7 +24,7 @@ export interface WatchLimits {
   readonly deliveryEventsMax: number
   /** Caught up in one take; as etcd's maxWatchersPerSync. */
   readonly catchUpWatchersMax: number
-  /** Of history looked at in one take: about 2 ms. */
+  /** How many past changes one `take` scans, which takes about 2 ms. */
   readonly catchUpChangesMax: number
 }
 export const watchLimits: WatchLimits = { deliveryEventsMax: 1000, catchUpWatchersMax: 512, catchUpChangesMax: 20_000 }

@@ -73,10 +73,10 @@ export function simplest(change: ProposedChange): ProposedChange {
 }
 
 /**
- * Of a leader, once it has applied a joint membership. Not while it hands over: whoever is to lead would need that entry, too.
+ * Called on a leader that has applied a joint membership. It waits during a leadership transfer, as the target would need the entry too.
  *
- * One that does not stay hands over first (Raft thesis §3.10): those to come need votes of those before until they know that it is left, and
- * who would decide that, and be gone, could be the only one that knows.
+ * A leader that is being removed transfers leadership first (Raft thesis §3.10). New members need the old members' votes until they learn
+ * that the joint membership has ended, and a leader that commits this and exits could be the only one that knows.
  */
 export function leaveIfJoint(core: Core): void {
   const { voters, outgoing } = core.membership

@@ -15,7 +15,7 @@ export interface RaftLimits {
   readonly retryTicks: number // A candidate waits one to three times this before it tries again.
   readonly hintJitterTicksMax: number // After peerDown(leader), a follower waits 0 to this many ticks.
   readonly snapshotTicksMax: number // A snapshot not acknowledged within this time is taken for lost.
-  readonly appendBytesMax: number // Of one append; a single larger entry still goes alone.
+  readonly appendBytesMax: number // Per append. A single larger entry is still sent, alone.
   readonly inflightMessagesMax: number // Appends not yet acknowledged, per follower.
   readonly inflightBytesMax: number
   readonly uncommittedBytesMax: number // Proposals beyond this are refused; a proposal on an empty tail never is.
@@ -42,7 +42,7 @@ export interface LeaseReads {
 
 export interface RaftConfig extends Partial<RaftLimits> {
   readonly id: string
-  /** Of the group as it was founded, the same for all its members ever; what a snapshot or the log says since comes on top. */
+  /** The founding membership, which is the same on all members and never changes. Snapshots and the log apply later changes to it. */
   readonly membership: Membership
   readonly random: () => number // Uniform in [0, 1).
   readonly leaseReads?: LeaseReads | undefined

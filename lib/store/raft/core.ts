@@ -94,7 +94,7 @@ export class Core {
     this.#reset(this.term)
   }
 
-  /** Of this member as it knows itself. Who is none campaigns for nothing. */
+  /** Based on this member's own view of the membership. A non-voter never campaigns. */
   get isVoter(): boolean {
     return isVoterOf(this.membership, this.id)
   }

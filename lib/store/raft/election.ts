@@ -11,7 +11,7 @@ import { verdict } from './quorum.js'
 
 const campaignSpan = 2 ** 48
 
-/** Of every role but leader. */
+/** Runs in every role except leader. */
 export function tickElection(core: Core): void {
   core.electionElapsed++
   core.readsLost.push(...core.forwards.expire(core.ticks))

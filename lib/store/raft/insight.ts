@@ -9,7 +9,7 @@ export interface Insight {
   readonly supporters: readonly string[]
   readonly lastIndex: number
   readonly commit: number
-  /** Of the last entries, the oldest first. */
+  /** The terms of the last entries, oldest first. */
   readonly terms: readonly number[]
   /** How long its election timeout is, and in how many ticks it campaigns. Undefined: it leads, or has no vote. */
   readonly timeout: { readonly ticks: number; readonly leftTicks: number } | undefined

@@ -13,13 +13,13 @@ export interface Membership {
   readonly voters: readonly string[]
   /** Those before; it is joint. Who is none of the voters to come votes until it is left. Absent: it is not joint. */
   readonly outgoing?: readonly string[]
-  /** Of those outgoing, whoever becomes a learner when it is left, and not sooner (etcd's LearnersNext). Absent: none. */
+  /** Outgoing voters that become learners when the joint membership ends, and not sooner (etcd's LearnersNext). */
   readonly learnersNext?: readonly string[]
   /** They are sent the log, and neither vote nor count. */
   readonly learners: readonly string[]
   /** Names of those that were members. */
   readonly removed: readonly string[]
-  /** Of the learners, those that were voters and lost their past: voters again once they have caught up. Absent: none. */
+  /** Learners that were voters and lost their data. They become voters again once they have caught up. */
   readonly returning?: readonly string[]
 }
 
@@ -65,7 +65,7 @@ export type ChangeMisfit =
 
 /** Names that are kept; a group that needs more is a new group. */
 export const removedMax = 10_000
-/** Of one joint change. */
+/** Per joint change. */
 export const changesMax = 32
 
 export const foundedBy = (voters: readonly string[]): Membership => ({ voters, learners: [], removed: [] })

@@ -132,7 +132,7 @@ export class Raft {
     return { accepted: true, index: proposeChange(core, change, context), term: core.term }
   }
 
-  /** Of each config entry that was committed, in its place among the others and before saved(): from here on the members are these. */
+  /** Call this for each committed config entry, in log order and before saved(). The new membership takes effect from here on. */
   applyChange(entry: Entry): AppliedChange {
     assert(this.#saving !== null && this.#saving.changes > 0, 'a change is applied once, when it is committed', { index: entry.index })
     this.#saving.changes--

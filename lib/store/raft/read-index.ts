@@ -103,7 +103,7 @@ export class ForwardedReads {
     return this.#waiting.length > 0
   }
 
-  /** Of the oldest that was sent; Infinity without one. */
+  /** The deadline of the oldest forwarded read, or Infinity if there is none. */
   get deadline(): number {
     for (const { deadline } of this.#sent.values()) return deadline
     return Number.POSITIVE_INFINITY

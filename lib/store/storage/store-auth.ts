@@ -8,7 +8,7 @@
 export interface StoreCaller {
   /** From `authenticate`. One that is not known is refused, whatever the certificate says. */
   readonly token?: string | undefined
-  /** Of a verified client certificate: the user of that name. */
+  /** The common name in a verified client certificate, which is used as the user name. */
   readonly commonName?: string | undefined
 }
 
@@ -45,24 +45,24 @@ export type StoreAuthChange =
 export type StoreAuthQuery =
   /** For everybody. */
   | { readonly type: 'status' }
-  /** Of oneself, or by root. */
+  /** Allowed for the user itself and for root. */
   | { readonly type: 'user'; readonly name: string }
   | { readonly type: 'users' }
-  /** Of a role one has, or by root. */
+  /** Allowed for users who have the role and for root. */
   | { readonly type: 'role'; readonly name: string }
   | { readonly type: 'roles' }
 
 export type StoreAuthRequest = (StoreAuthChange | StoreAuthQuery) & StoreAsked
 
 export interface StoreAuthAnswer {
-  readonly revision: number // Of the keys.
+  readonly revision: number // The revision of the key space.
   readonly authRevision: number // From 1 on.
   readonly isEnabled: boolean
-  /** Of `users`, ascending. */
+  /** For a `users` query, in ascending order. */
   readonly users?: readonly string[] | undefined
-  /** Of `user` (its own) and of `roles`, ascending. */
+  /** For a `user` query (that user's roles) and a `roles` query, in ascending order. */
   readonly roles?: readonly string[] | undefined
-  /** Of `role`, ascending by key. */
+  /** For a `role` query, sorted by key. */
   readonly permissions?: readonly StorePermission[] | undefined
 }
 
@@ -73,5 +73,5 @@ export interface StoreCredentials {
 
 export interface StoreToken {
   readonly token: string
-  readonly revision: number // Of the keys.
+  readonly revision: number // The revision of the key space.
 }

@@ -139,7 +139,7 @@ export interface StoreRange {
   /** Absent: by key, ascending. Only `sortTarget`: ascending, of what the limit left, as in etcd. */
   readonly sortOrder?: StoreSortOrder | undefined
   readonly sortTarget?: StoreSortTarget | undefined
-  /** Of what is given; `count` is of all in the range. 0 or absent: no bound. */
+  /** These bounds filter the returned keys, but `count` still covers the whole range. 0 or absent means no bound. */
   readonly minModRevision?: number | undefined
   readonly maxModRevision?: number | undefined
   readonly minCreateRevision?: number | undefined
@@ -153,7 +153,7 @@ export interface StoreRangeAnswer {
   readonly kvs: readonly StoreKeyValue[]
   readonly count: number
   readonly more: boolean
-  readonly revision: number // Of the store, when it answered.
+  readonly revision: number // The store's revision at the time of the response.
 }
 
 /** Over a range, it must hold for every key there is. */
@@ -202,7 +202,7 @@ export interface StoreTxn {
 
 export interface StoreTxnAnswer {
   readonly succeeded: boolean
-  readonly revision: number // Of the store after it; a transaction that wrote has this as its modRevision.
+  readonly revision: number // The store's revision afterwards. It is the modRevision of any keys written.
   readonly results: readonly StoreOpResult[]
   /** The member that leads, if another one was asked: by its own hand a write takes two messages less. */
   readonly leader?: string | undefined
@@ -239,7 +239,7 @@ export interface StoreWatchBatch {
 
 export interface StoreEvent {
   readonly type: 'put' | 'delete'
-  readonly kv: StoreKeyValue // Of a delete: the key and the revision of the deletion.
+  readonly kv: StoreKeyValue // For a delete: the key and the revision of the deletion.
   readonly prev?: StoreKeyValue | undefined
 }
 

@@ -102,7 +102,7 @@ export class WalWriter {
     return { sequence, offset, bytes }
   }
 
-  /** Of the last vote they are kept: nearly every save repeats it. */
+  /** Caches the encoding of the last vote, because nearly every save repeats it. */
   #voteBytes(vote: string): Uint8Array {
     if (vote !== this.#vote.text) this.#vote = { text: vote, bytes: encoder.encode(vote) }
     return this.#vote.bytes

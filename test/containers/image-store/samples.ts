@@ -51,7 +51,7 @@ export function tarOf(...entries: readonly Entry[]): Buffer {
 
 export interface Sample {
   readonly id: string
-  /** Of its index. */
+  /** The digest of the image index. */
   readonly digest: string
   readonly layers: readonly string[]
   readonly blobs: Map<string, Buffer>

@@ -7,7 +7,7 @@ import { entryOf } from '../../../lib/containers/stand-in/image-files.js'
 import type { HttpRequest } from '../../../lib/io/http/index.js'
 import type { Flow } from '../../../lib/runtime/actor/index.js'
 
-/** Of a flow that need not wait. */
+/** Runs a flow that must finish without waiting. */
 export function outcome<V extends object>(given: V | Flow<V>): V {
   if (!isFlow(given)) return given
   const step = given.next()

@@ -59,12 +59,12 @@ t.test('a request keeps its names', async t => {
   t.equal(Date.parse(certificate.validTo), 1e12)
   const body = requestPem.split('\n').slice(1, -1).join('')
   const bytes = Buffer.from(body, 'base64')
-  bytes[40] = (bytes[40] as number) ^ 1 // Of its subject.
+  bytes[40] = (bytes[40] as number) ^ 1 // Corrupts the subject.
   t.throws(() => certify({ ...order, requestPem: bytes.toString('base64') }), { message: 'the request is not signed by its own key' })
   for (const text of ['', 'MAA=', authority.certPem]) t.throws(() => certify({ ...order, requestPem: text }), text)
 })
 
-/** Of a key on P-384, by `openssl req`. */
+/** A request for a P-384 key, made with `openssl req`. */
 const requestPem = `-----BEGIN CERTIFICATE REQUEST-----
 MIIBUDCB2AIBADAvMRUwEwYDVQQKDAxzeXN0ZW06bm9kZXMxFjAUBgNVBAMMDXN5
 c3RlbTpub2RlOmEwdjAQBgcqhkjOPQIBBgUrgQQAIgNiAAQ9tMb4omklWn5xYajZ

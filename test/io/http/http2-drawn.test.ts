@@ -47,7 +47,7 @@ class Client {
   readonly #open: number[] = []
   readonly #table: (readonly [name: string, value: string])[] = [] // The latest first.
   #tableBytes = 4096
-  #bodyBytesLeft = 60_000 // Of the first window, so that nothing has to be waited for.
+  #bodyBytesLeft = 60_000 // Fits the initial window, so the client never has to wait.
 
   constructor(seed: number) {
     this.#random = seededRandom(seed)

@@ -92,7 +92,7 @@ export class Drawer {
     this.#known.push(path)
   }
 
-  /** Of something that is there, most times. */
+  /** Usually returns the path of an object that exists. */
   #pathOf(template: string): string {
     const [collection = '', rest] = template.split('/{name}')
     const pattern = new RegExp(`^${collection.replace('{namespace}', '[^/]+')}/[^/]+$`)

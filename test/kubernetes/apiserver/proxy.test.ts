@@ -69,7 +69,7 @@ t.test('requests and their answers', async t => {
     metadata: { name: 'worker-1' },
     status: { addresses: [{ type: 'InternalIP', address: '127.9.2.1' }] }
   })
-  // Of the pods of no node: addresses that documentation uses, and nobody asks here.
+  // Pods that are on no node get addresses reserved for documentation, which this test never contacts.
   await cluster.post(`${base}/pods`, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'away' }, spec: { containers } })
   await cluster.patch(`${base}/pods/away/status`, 'merge-patch+json', { status: { podIP: '192.0.2.1' } })
   const elsewhere = [{ addresses: [{ ip: '192.0.2.1' }], ports: [{ port: 80 }] }]

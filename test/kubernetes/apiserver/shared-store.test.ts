@@ -48,7 +48,7 @@ class Servers {
     return { status: answer.value.status, body: text.startsWith('{') ? JSON.parse(text) : text }
   }
 
-  /** Of the Service `kubernetes`: what its Endpoints say, if its slice says the same. */
+  /** The Endpoints of the Service `kubernetes`, provided that its EndpointSlice agrees. */
   endpoints(index = 0): string {
     const [{ addresses, ports }] = this.ask(index, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.subsets
     const slice = this.ask(index, 'GET', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes').body

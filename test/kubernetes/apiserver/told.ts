@@ -38,7 +38,7 @@ const settled = (text: string): string =>
 
 export function told({ status, body }: Answer): string[] {
   if (status < 400) return [`${status}`]
-  // Of a group that it does not know, upstream says so as plain text, which clients read as this.
+  // For an unknown group, upstream responds in plain text, which clients report like this.
   if (body?.kind !== 'Status') return ['404 NotFound: the server could not find the requested resource']
   const { name, kind, group, causes } = body.details ?? {}
   const about = [[kind, group].filter(Boolean).join('.'), name].filter(Boolean).join('/')

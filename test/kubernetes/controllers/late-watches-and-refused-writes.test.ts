@@ -82,7 +82,7 @@ const at = ({ namespaced }: Resource<never>, name: string) => (namespaced ? { na
 function outcome(trouble: (cluster: Cluster) => void = () => undefined): readonly string[] {
   const cluster = new Cluster({ seed: 5 })
   const { history, world } = cluster
-  /** Of the user, whom nobody refuses. */
+  /** Makes a call as the user, whose requests are never rejected. */
   const call = (work: (client: ApiClient) => Flow<void>): void => {
     const { intercept } = history
     history.intercept = undefined

@@ -21,7 +21,7 @@ import type { PortMaker } from '../../../lib/runtime/sim/index.js'
 interface Loopback {
   readonly servers: Map<string, string> // `address:port` -> the http port that listens there.
   readonly moved: Map<string, number>
-  readonly pages: Map<string, FetchResponse> // Of servers of no container, by `host:port/path`, or `:port/path` of any host.
+  readonly pages: Map<string, FetchResponse> // Servers outside containers, by `host:port/path`, or `:port/path` for any host.
   readonly health: Map<number, GrpcHealthAnswer> // What the gRPC server at a port, of any address, says of itself.
 }
 

@@ -324,7 +324,7 @@ t.test('a leader that was removed answers, says what is committed, and stops; it
   t.match(next.effects.at(-1), { kind: 'exit', reason: /removed from the store/ })
   const toldBy = ({ effects }: Bench) => effects.filter(effect => effect.kind === 'tell' && effect.type === 'decided')
   const decided = peers.map(to => ({ to, body: { index: at } }))
-  // Of two voters one is removed and dies before it has told the other, which would wait for its vote for ever.
+  // If one of two voters is removed and dies before telling the other, the other would wait for its vote forever.
   t.hasStrict(toldBy(next), decided, 'what the life before told may have been lost')
   for (const text of [JSON.stringify(peers), '{', '{"members":[],"decided":{"index":"1"}}']) {
     disk.files.set('removed', new TextEncoder().encode(text))

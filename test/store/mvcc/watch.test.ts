@@ -56,7 +56,7 @@ class Play {
       if (chance.maybe(0.1)) this.#toggle()
     }
     if (chance.maybe(0.03)) {
-      // Of another member, which is further.
+      // Restore from another member that is further ahead.
       this.store = restore([...snapshot(this.store)])
       for (let count = chance.below(8); count > 0; count--) {
         const command = chance.command(model)

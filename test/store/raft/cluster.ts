@@ -406,7 +406,7 @@ export class Cluster {
 
   #answer(member: Member, context: number, index: number): void {
     const floor = member.reads.get(context)
-    if (floor === undefined) return // Of a former life.
+    if (floor === undefined) return // The read began before a restart.
     assert(index >= floor, 'Linearizable reads: a read sees what was acknowledged before it', { id: member.id, index, floor })
     member.reads.delete(context)
     this.answers.set(context, index)

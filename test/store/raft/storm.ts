@@ -20,7 +20,7 @@ interface Weather {
   readonly tears: number // A save under way dies with its member, and nothing of it was written.
   readonly coups: number // A leader is cut off, or dies, and what it had sent with it.
   readonly changes: number // A membership change is proposed.
-  readonly joints: number // Of these, those of several members at once.
+  readonly joints: number // A proposed change affects several members at once.
   readonly losses: number // A disk forgets everything.
   readonly transfers: number
 }

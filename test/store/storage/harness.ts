@@ -23,7 +23,7 @@ export interface Scope {
   key(name: string): string
   /** All keys of the case. */
   readonly all: { readonly key: string; readonly end: string }
-  /** Of the storage when the case began. */
+  /** The storage's revision when the case began. */
   readonly revision: number
 }
 

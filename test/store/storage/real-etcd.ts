@@ -187,7 +187,6 @@ export class RealEtcd {
   }
 }
 
-/** Of the system's choice; all held at once, so that they differ. */
 let portNext = 13_000 + (process.pid % 200) * 15
 
 /** Each is given once. The system gives those from 32,768 on to whoever connects. */

@@ -84,7 +84,7 @@ const ranges: readonly StorageCase[] = [
 
 const counted = (count: number, revision: number) => ({ kvs: [], count, revision })
 
-/** Of a key put twice, so that its numbers differ: [target, result, operand relative to them, holds]. */
+/** Compares for a key that was put twice, so that its numbers differ. Each row has a compare and whether it holds. */
 const comparisons = ({ key, revision: r }: Scope) => {
   const a = key('a')
   const absent = key('absent')

@@ -2,7 +2,7 @@
 
 import { checkPlatform, configOf, type Descriptor, manifestFor, manifestOf, platformOf } from '../../registry/index.js'
 
-/** Of a registry or an archive. Both check what they give against its digest. */
+/** A registry or an archive. Both verify content against its digest. */
 export interface Source {
   manifest(digest: string): Promise<Buffer>
   config(descriptor: Descriptor): Promise<Buffer>

@@ -11,7 +11,7 @@ import { quietly } from './turns.js'
 import { tooLarge, type Watch } from './unpacking.js'
 
 export interface PullOptions extends Watch {
-  /** Of the pod's imagePullSecrets that match the image. They are tried in order, then the user's own, then none. */
+  /** The pod's imagePullSecrets that match the image. They are tried in order, then the user's credentials, then anonymous access. */
   readonly credentials?: readonly Credentials[] | undefined
 }
 

@@ -7,7 +7,6 @@ import { ByteReader, type Chunks } from './byte-reader.js'
 export interface TarEntry {
   readonly type: 'file' | 'link' | 'symlink' | 'device' | 'directory' | 'fifo'
   readonly name: string
-  /** Of a link. */
   readonly target: string
   readonly mode: number
   readonly uid: number

@@ -15,7 +15,7 @@ const given = (parameters: Readonly<Record<string, string>>, names: readonly str
   return isWrong ? text(400, 'incorrect function argument\n') : undefined
 }
 
-const ownBytes = 4 << 20 // Of the program itself.
+const ownBytes = 4 << 20
 
 /** What it is asked for: how much, in which unit, and where that is counted. */
 const demands = {

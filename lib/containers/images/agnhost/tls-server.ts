@@ -14,7 +14,7 @@ interface Review {
   readonly request?: ReviewRequest
 }
 
-/** Of an AdmissionReview, or of a ConversionReview. */
+/** The request in an AdmissionReview or a ConversionReview. */
 export interface ReviewRequest {
   readonly uid: string
   readonly name?: string

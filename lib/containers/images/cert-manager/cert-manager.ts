@@ -63,7 +63,7 @@ const webhook: Program = {
   }
 }
 
-/** Of an authority that all its replicas share by a Secret, from where cainjector tells it to the API server. */
+/** Issues a certificate from the CA that all replicas share in a Secret. cainjector passes that CA to the API server. */
 function* servingCertificate(process: Process): Flow<Certificate | string> {
   const flags = flagsOf(process)
   const [namespace, name] = [flags.text('dynamic-serving-ca-secret-namespace'), flags.text('dynamic-serving-ca-secret-name')]

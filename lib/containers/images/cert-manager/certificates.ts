@@ -124,7 +124,7 @@ const issuerText = ({ name, kind = '', group = '' }: IssuerRef): string => `${ki
 
 export interface Kept {
   readonly secret: TlsSecret | undefined
-  /** Of the certificate in it; a text says what is wrong with it. */
+  /** Details of the stored certificate, or an error message. */
   readonly facts: CertificateFacts | string | undefined
 }
 

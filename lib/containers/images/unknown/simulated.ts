@@ -12,7 +12,7 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder('latin1')
 const handshake = 22 // The first byte of TLS.
 const accountFiles = '/var/run/secrets/kubernetes.io/'
-const startBytesMax = 2_048 // Of a request's first line.
+const startBytesMax = 2_048 // Size limit for the request line.
 
 export const simulated: Image = {
   repositories: [],

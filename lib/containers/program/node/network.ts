@@ -16,7 +16,7 @@ type Env = Readonly<Record<string, string>>
 
 const portsMax = 64
 const forwardsMax = 256
-const connectionsMax = 1024 // Of each listener.
+const connectionsMax = 1024 // Per listener.
 
 export class ProgramNetwork {
   readonly moved: MovedPort[] = []

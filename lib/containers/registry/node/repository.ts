@@ -9,7 +9,7 @@ import { bytesOf, Denied, type Session, triesMax, unexpected } from './session.j
 import { NetworkError, type Response } from './transport.js'
 
 const accept = `${manifestTypes.join(', ')}, */*`
-/** Of one blob, if each brought more of it. */
+/** How often one blob download may resume, provided that each attempt makes progress. */
 const resumesMax = 100
 
 export class Repository {

@@ -164,7 +164,7 @@ export async function unexpected(method: string, response: Response, before = ''
   return [400, 401, 403].includes(response.status) ? new Denied(text) : new Error(text)
 }
 
-/** Of the body only what has the form of a registry's errors: the pod's author reads this, and the server may be anything. */
+/** Includes the body only if it is a registry error, because the pod's author sees this text and the server could be anything. */
 async function statusText(response: Response): Promise<string> {
   const waitMs = retryAfterMs(response)
   const status = `${response.status} ${STATUS_CODES[response.status] ?? ''}${waitMs > 0 ? `, retry after ${Math.ceil(waitMs / 1000)}s` : ''}`

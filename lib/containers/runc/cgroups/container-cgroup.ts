@@ -15,7 +15,7 @@ const betweenTriesMs = 10
 export class ContainerCgroup {
   /** For `linux.cgroupsPath`. Undefined: the container has none. */
   readonly path: string | undefined
-  /** Of limits that are not enforced. */
+  /** Events that report unenforced limits. */
   readonly events: readonly RuntimeEvent[]
   readonly #cgroup: Cgroup | undefined
   readonly #advice: string

@@ -5,9 +5,9 @@ import type { CgroupVersion } from './limits.js'
 
 export interface Hierarchy {
   readonly version: CgroupVersion
-  readonly controllers: readonly string[] // Of version 1.
+  readonly controllers: readonly string[] // For cgroup v1.
   readonly mountPoint: string
-  readonly directory: string // Of the process's own cgroup.
+  readonly directory: string // The cgroup that this process is in.
 }
 
 /** Those that are mounted where this process can see its own cgroup. */

@@ -31,7 +31,6 @@ const oldRunc: RuntimeEvent = {
 
 export class NodeRuntime {
   readonly parts: NodeParts
-  /** Of runc. */
   readonly version: string
   readonly #events: readonly RuntimeEvent[] // Every pod is told them.
   readonly #network: PodNetwork

@@ -70,7 +70,7 @@ export class RunningContainer {
     this.ended = this.#watch(config.sight !== undefined)
   }
 
-  /** Of its first process, in the node, while it runs. */
+  /** The node-level PID of the container's first process, while it runs. */
   get pid(): number | undefined {
     return this.#process?.pid
   }

@@ -9,7 +9,7 @@ import type { RuncProcess } from './runc-process.js'
 const bufferedItems = 2
 
 export class Task {
-  /** Of `Output`. */
+  /** A stream of `Output` objects. */
   readonly output = new PassThrough({ objectMode: true, highWaterMark: bufferedItems }).on('error', () => undefined) // Its reader hears.
   /** Resolves when its terminal is first given a size. */
   readonly sized: Promise<TerminalSize>

@@ -195,7 +195,7 @@ export class NodeVolumes {
     return readPlainFile(this.#node.fromOutside(this.#emptyDirFolder(volume)), at, bytesMax).catch(() => null)
   }
 
-  /** Of emptyDirs on disk. */
+  /** Returns the disk usage of these emptyDirs, in bytes. */
   async measure(names: readonly string[]): Promise<Record<string, number>> {
     const bytes: Record<string, number> = {}
     for (const name of names) bytes[name] = await measureDirectory(this.#emptyDirFolder(name))

@@ -15,7 +15,7 @@ const answerMs = 2_000 // Resolvers ask again after 5 s.
 const waitingMax = 4_096 // Questions of one owner; over it they are dropped, and asked again.
 const forwardedMax = 512 // Questions of one owner that wait for the world, each with a socket; over it they fail.
 const connectionsMax = 256
-const idleMs = 10_000 // Of a connection.
+const idleMs = 10_000 // Idle timeout for a TCP connection.
 const pipelinedMax = 16 // Questions of one connection that wait for their answers; the next is read after them.
 
 interface Asked {
@@ -133,7 +133,7 @@ function datagram(bytes: Buffer, client: dgram.RemoteInfo, socket: dgram.Socket,
 
 /** Messages with their length before them (RFC 1035, 4.2.2). A client that has said all still gets its answers, and one that reads none waits. */
 function connection(socket: net.Socket, answering: Answering): void {
-  let length: number | undefined // Of the message that comes next.
+  let length: number | undefined // The length of the next message.
   let unanswered = 0
   const send = (response: Buffer): void => {
     socket.write(framed(response), () => {

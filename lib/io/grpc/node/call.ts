@@ -17,7 +17,7 @@ export interface CallEvents {
 
 const responseHead = { ':status': 200, 'content-type': 'application/grpc' }
 const okTrailers = { 'grpc-status': '0' }
-const timeoutMsMax = 2 ** 31 - 1 // Of setTimeout; later is never.
+const timeoutMsMax = 2 ** 31 - 1 // The limit of setTimeout. Longer timeouts never fire.
 
 export class Call {
   readonly id: number

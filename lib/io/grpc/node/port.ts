@@ -105,7 +105,7 @@ function listen(
   try {
     listener = new GrpcListener(options, events)
   } catch (error) {
-    return done(refuse('invalid', String(error))) // Of certificates that are none.
+    return done(refuse('invalid', String(error))) // The certificates are invalid.
   }
   state.listeners.listen(listener, options, done)
 }

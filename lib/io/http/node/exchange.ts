@@ -200,7 +200,7 @@ export class Http1Exchange extends Exchange {
   }
 
   respond(status: number, headers: Head, body: Bytes): void {
-    // Of an answer that may have no body the length would be that of another one.
+    // In a response that cannot have a body, Content-Length would describe a different response.
     const isBodiless = status === 204 || status === 304 || (this.asked.method === 'HEAD' && body.length === 0)
     if (!this.#head(status, headers, isBodiless ? undefined : body.length)) return
     if (body instanceof Parts) this.#sendFrom(body, 0)

@@ -35,13 +35,13 @@ const tlsConstants = constants as typeof constants & { readonly SSL_OP_NO_RENEGO
 
 const handshakeTimeoutMs = 10_000
 const headTimeoutMs = 32_000 // As kube-apiserver.
-/** Of a request's header fields, its path among them: as Go's server. */
+/** Size limit for a request's header fields, including the path, as in Go's server. */
 const headBytesMax = 1 << 20
 /** For a client to read why it was refused, while it still sends. */
 const lingerMs = 1000
 const bodyTimeoutMs = 60_000
-const bodiesBytesMax = 256 << 20 // Of all that are being received.
-/** Of the large ones among them, and of those that are not answered yet. */
+const bodiesBytesMax = 256 << 20 // Total for all request bodies being received.
+/** Total for large bodies that are being received or are waiting for a response. */
 const largeBodiesBytesMax = 8 << 20
 const idleTimeoutMs = 90_000 // As Go's server there: connections without a request.
 const sweepMs = 5_000
@@ -129,7 +129,7 @@ export class HttpListener {
     })
   }
 
-  /** Of HTTP/1.1, what is no request, or too long a one. */
+  /** Rejects an HTTP/1.1 request that is malformed or too long. */
   #refuse(code: string | undefined, socket: Socket): void {
     const why = refusals[code ?? ''] ?? '400 Bad Request'
     // Among the answers to earlier requests it would be taken for one of them.

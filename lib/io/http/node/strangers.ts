@@ -6,13 +6,13 @@
 export interface StrangerLimits {
   readonly connectionsMax: number
   readonly connectionsOfOneMax: number
-  /** Of one address, without those that have proved themselves. Each costs a handshake. */
+  /** Per address, not counting authenticated connections. Each arrival costs a handshake. */
   readonly arrivalsPerSecondMax: number
   readonly ageMsMax: number
   /** What has come on one connection since it began, and on all together. */
   readonly bytesOfOneMax: number
   readonly bytesMax: number
-  /** Of one address, also those that have proved themselves. */
+  /** Per address, including authenticated connections. */
   readonly knownOfOneMax: number
 }
 

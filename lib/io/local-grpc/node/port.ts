@@ -17,7 +17,7 @@ interface Notices extends AnswerNotices {
 type Programs = Map<string, { readonly channel: Channel; file: string | undefined }>
 
 const socketsMax = 64
-const depthMax = 4 // Of directories that are searched for sockets.
+const depthMax = 4 // How many directory levels are searched for sockets.
 
 export const localGrpc = (): PortFactory => (_owner, post) => {
   const streams = new AnswerStreams(post, refusalOf)

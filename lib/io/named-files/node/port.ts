@@ -34,7 +34,7 @@ function append(file: string, text: string, rotation: LogRotation): void {
   fs.appendFileSync(file, text, { mode: 0o600 })
 }
 
-const outWaitsMax = 100 // Of a millisecond each: nobody may be reading.
+const outWaitsMax = 100 // Each wait is 1 ms. The pipe may have no reader.
 
 /** A pipe that is full takes a part, or says so. */
 function writeOut(text: string): void {

@@ -18,7 +18,7 @@ export interface IdRange {
   readonly count: number
 }
 
-/** Of this process. An ordinary user outside any namespace has `single`. */
+/** Returns this process's ID mapping. An ordinary user outside any namespace gets `single`. */
 export function idMapping(): IdMapping {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return { kind: 'single', uids: 1, gids: 1 }
   const [users, groups] = [rowsOf('uid_map'), rowsOf('gid_map')]

@@ -13,7 +13,7 @@ import { Pipe } from './pipe.js'
 import { openTcp } from './tcp.js'
 import { openUdp, UdpListener, type UdpSession } from './udp.js'
 
-/** Of TCP, and as many sessions of UDP: half of what the fabric takes, which NodePorts lead to. */
+/** Limit for TCP connections and, separately, UDP sessions. It is half the limit of the fabric, to which NodePorts lead. */
 const connectionsMax = 4096
 /** So that one client cannot take them all. */
 const connectionsOfOneMax = 1024

@@ -30,7 +30,7 @@ export interface Attributes {
   readonly admission: Admission
   readonly asked: Named
   readonly subresource: string
-  /** Of a namespace itself: its own name. */
+  /** For a Namespace object, this is its own name. */
   readonly namespace: string
   /** '' while it is to be generated, and for each object of a collection that is deleted. */
   readonly name: string

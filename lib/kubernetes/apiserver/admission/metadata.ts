@@ -17,7 +17,7 @@ export function tidyMetadata(call: Call, object: ApiObject, entries: ManagedFiel
   warn(call, [`.metadata.managedFields was in an invalid state after admission; ${cause}; please fix your requests: ${fault}`])
 }
 
-/** Of references that are the same in every field, the first stays. */
+/** Removes owner references that equal an earlier one in every field. */
 export function dropDoubleOwners(call: Call, { metadata }: ApiObject, when = ''): void {
   const { ownerReferences: references } = metadata
   if (references === undefined || references.length < 2) return

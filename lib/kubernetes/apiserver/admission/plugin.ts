@@ -24,7 +24,6 @@ export interface Admission {
   /** As it is, of an update or a deletion; not to be changed. */
   readonly old: ApiObject | undefined
   readonly dryRun: boolean
-  /** Of a deletion. */
   readonly options?: DeleteOptions
 }
 
@@ -34,7 +33,7 @@ export interface PluginContext extends Scheme {
   readonly keyedQueue: KeyedQueue
   readonly joins: Joins
   readonly ranges: ServiceRanges
-  /** Of the whole cluster. */
+  /** The limit for the whole cluster. */
   readonly podsMax: number
   /** The server has a key to sign the tokens of service accounts with. */
   readonly mountsTokens: boolean

@@ -70,7 +70,7 @@ export function* relayRemote(aggregation: Aggregating, remote: Remote, incoming:
   return { reply: { status: relayed.value.status, contentType: '', body: none }, isSent: true }
 }
 
-/** Of a component, which wants the whole answer. */
+/** Forwards a component's request and returns the whole response at once. */
 export function* askRemote(aggregation: Aggregating, remote: Remote, incoming: Incoming): Flow<Reply> {
   const { method, url, body, contentType, timeoutMs, user } = incoming
   if (!remote.isAvailable) throw errors.serviceUnavailable(unavailable)

@@ -5,7 +5,7 @@ import { getOwn } from '../../../runtime/std/index.js'
 import type { ApiService } from '../../kinds/index.js'
 
 export const managed = 'kube-aggregator.kubernetes.io/automanaged'
-/** Of what came while the server runs, and may go. */
+/** Label value for APIServices that are added while the server runs and may be removed again. */
 export const whileServed = 'true'
 const atStart = 'onstart'
 

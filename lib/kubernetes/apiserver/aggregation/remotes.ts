@@ -11,7 +11,7 @@ import { type Order, orderOf } from './local-api-services.js'
 import type { DiscoveredResource } from './resources.js'
 
 export interface Remote {
-  /** Of its APIService: `v1alpha1.wardle.example.com`. */
+  /** The APIService's name, such as `v1alpha1.wardle.example.com`. */
   readonly name: string
   readonly group: string
   readonly version: string

@@ -36,7 +36,7 @@ interface ResponseKind {
 
 const decoder = new TextDecoder()
 
-/** Of an APIResourceList; undefined: that is none. */
+/** Parses an APIResourceList. Returns undefined for any other body. */
 export function resourcesOf(body: Uint8Array): readonly DiscoveredResource[] | undefined {
   try {
     const { kind, resources = [] } = JSON.parse(decoder.decode(body)) as { kind?: unknown; resources?: readonly ListedResource[] }

@@ -179,7 +179,7 @@ interface MaybeMany {
   readonly rows?: readonly { readonly object?: MaybeMany }[]
 }
 
-/** Of an object, of those of a list, and of those in a table. */
+/** Removes managedFields from an object, from the items of a list and from the rows of a table. */
 function forgetManagers({ metadata, items, rows }: MaybeMany): void {
   if (metadata !== undefined) delete metadata.managedFields
   for (const item of items ?? []) forgetManagers(item)

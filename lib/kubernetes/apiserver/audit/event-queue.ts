@@ -14,7 +14,7 @@ export interface Delivery {
   readonly batchEventsMax: number
   /** How long a batch waits to be full. */
   readonly batchWaitMs: number
-  /** Of batches. */
+  /** Rate limit for batches. */
   readonly throttle?: { readonly perSecond: number; readonly burst: number } | undefined
   readonly truncation?: { readonly eventBytesMax: number; readonly batchBytesMax: number } | undefined
 }

@@ -47,7 +47,7 @@ export interface TokenAuthenticator {
   holderOf(authentication: Authenticating, token: string, audiences: readonly string[]): Flow<Holder | undefined>
 }
 
-/** Of a token that says nothing of whom it is for: it is for the API. */
+/** A token that names no audience is meant for the API server. */
 export function holderFor({ issuers }: Authenticating, user: User | undefined, audiences: readonly string[]): Holder | undefined {
   const meant = audiences.filter(one => issuers.includes(one))
   return user !== undefined && meant.length > 0 ? { ...user, audiences: meant } : undefined

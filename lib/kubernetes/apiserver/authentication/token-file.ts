@@ -24,7 +24,7 @@ export function parseTokenFile(text: string): TokenFile {
     }
     if (token === '') continue // As upstream.
     const user = { name, groups: groups === undefined || groups === '' ? [] : groups.split(','), ...(uid !== '' && { uid }) }
-    tokens.push({ token, user }) // Of two that are the same the last counts.
+    tokens.push({ token, user }) // If a token appears twice, the last one wins.
   }
   return { ok: true, tokens }
 }

@@ -25,7 +25,7 @@ interface ReviewStatus {
 }
 
 const knownMax = 8192
-/** Of all questions that are kept: anybody may ask one of megabytes by a review. */
+/** Total size of the cached requests. Anybody can submit a review of several megabytes. */
 const knownCharactersMax = 16 << 20
 /** Every outcome counts this long, a failure too: one request may have the same question several times. */
 const keptMsMin = 1_000

@@ -81,7 +81,7 @@ export function* bootstrap(context: BootstrapContext, send: Send, around: Surrou
   // Applied, since the address may be another than at the last start. Of several apiservers the last to start is named, unless they keep leases.
   if (!isShared) for (const { path, object } of ownEndpoints([advertised], endpoint.port)) yield* ensure(send, 'PATCH', path, object)
   if (nameServers.length > 0) yield* ensureClusterDns(send, serviceCidr, nameServers, member)
-  // Of several kabukis, only the first names itself there.
+  // If several kabuki processes form one cluster, only the first publishes its address in cluster-info.
   if (rootCaPem === undefined || (member === undefined ? !hasNodes : member > 0)) return
   if (member === undefined) return yield* ensure(send, 'PATCH', `${clusterInfoPath}&force=true`, clusterInfo(endpoint, rootCaPem))
   // Without force: an administrator may have named a load balancer.

@@ -13,7 +13,7 @@ export interface Asked {
   readonly resource: string
   readonly subresource: string
   readonly namespace: string
-  /** Of a create: the name that it got, or else the one in its body. */
+  /** For a create: the name that the object got, or else the name in the request body. */
   readonly name: string
 }
 
@@ -36,15 +36,14 @@ export interface RecordedRequest extends Asked, Asker {
   readonly uncertain?: true
   /** The right that it lacked. A 403 of a rule, a quota or a webhook has none. */
   readonly denied?: Asked
-  /** Of a write of a role or a binding: the rules that its user had to hold to give them away. */
+  /** For a write to a role or binding: the rules that the user needed in order to grant them. */
   readonly granted?: readonly PolicyRule[]
   /** The id of the rule that hit it. */
   readonly fault?: string
-  /** Of a create that left the name to the server. */
+  /** Set if a create let the server generate the name. */
   readonly generateName?: string
-  /** Of a list or a watch: the version that it asked for; '' without. */
+  /** For a list or watch: the requested version, or '' if none was given. */
   readonly resourceVersion?: string
-  /** Of an exec. */
   readonly command?: readonly string[]
   readonly container?: string
 }

@@ -90,7 +90,7 @@ export function* answerOpenApi(aggregation: Aggregating, { accept, headers, quer
 /** What another server says of itself. */
 interface Other {
   readonly remote: Remote
-  /** Of version 3. */
+  /** The OpenAPI v3 document. */
   readonly document: string | undefined
 }
 

@@ -13,7 +13,7 @@ import { flag } from '../request/request-info.js'
 import type { OpenWatch } from '../verbs/open-watch.js'
 import { counterTimeoutMs, draw, matches } from './matching.js'
 
-/** Of the events that one watch holds back. Beyond it the watch ends behind them, as one does whose client reads too slowly. */
+/** Limit on the events that one watch holds back. Beyond it, the watch ends after them, as it does for a slow client. */
 const heldBytesMax = 16 << 20
 /** A watch that holds nothing back looks no more often than this whether an event has come. */
 const lookMsMin = 10

@@ -38,7 +38,7 @@ function* answered(parts: Dispatching, exchange: Exchange, serve: Serve): Flow<A
   let { incoming, call } = exchange
   const asked = call !== undefined || virtualOf(parts.virtual, target) !== undefined ? target.resource : undefined
   const isForwarded = call?.handler !== undefined && 'forward' in call.handler
-  const warnings: string[] = [] // Of what is no call.
+  const warnings: string[] = [] // For requests that are not resource calls.
   let reply: Reply
   try {
     if (incoming.contentType?.startsWith(protobufType) && incoming.body.length > 0 && !isForwarded) {

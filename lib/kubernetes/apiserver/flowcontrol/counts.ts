@@ -5,7 +5,7 @@ import type { Share } from './shares.js'
 
 export type Refused = 'queue-full' | 'concurrency-limit' | 'time-out'
 
-/** Of the requests of one flow schema. */
+/** Request counters for one flow schema. */
 export class Counts {
   served = 0
   waiting = 0

@@ -152,7 +152,7 @@ export class Level {
       this.#reached = queue.start
       queue.start += first.seats * estimateMs
       queue.served++
-      // Of those that are as far, the one that was served last comes last.
+      // Move the queue to the end, so that the most recently served queue loses a tie.
       this.#queues.delete(index)
       this.#queues.set(index, queue)
       served.push(first)
@@ -175,7 +175,7 @@ export class Level {
     return best as readonly [number, Queue, Entrant]
   }
 
-  /** Of the hand of its flow the one in which the least waits. */
+  /** Picks the least loaded queue in the flow's shuffle-sharded hand. */
   #queueFor(flow: string, { queues, handSize }: Queuing): Queue {
     let hand = this.#hands.get(flow)
     if (hand === undefined) {

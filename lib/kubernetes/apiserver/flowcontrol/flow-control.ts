@@ -27,7 +27,7 @@ import { TimeSlices } from './time-slices.js'
 import { TooManyRequests } from './too-many-requests.js'
 import { widthOf } from './width.js'
 
-/** Of the time that a request has, as upstream. */
+/** The share of its timeout that a request may wait in a queue, as upstream. */
 const waitShare = 1 / 4
 const waitMsMax = 60_000
 /** With the wait for the thread. What begins later would not be answered in time, and its client could not know what became of it. */
@@ -60,7 +60,7 @@ interface OpenLevel {
   smoothed: number
 }
 
-/** Of one request; whoever has it must `leave`. */
+/** One request's seat. The holder must call `leave`. */
 export interface Seat extends Entrant {
   readonly id: number
   readonly class: Class

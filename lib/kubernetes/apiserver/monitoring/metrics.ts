@@ -251,7 +251,7 @@ const buildInfo = (version: ReturnType<typeof serverVersion>): Family =>
     }
   ])
 
-/** Of the whole process: all machines of the cluster are in it. */
+/** Metrics of the whole process, which contains all the cluster's machines. */
 function* processOf({ ctx }: Monitoring): Flow<Family[]> {
   const asked = yield* ask(ctx.port(processPort), usageTimeoutMs, 'usage')
   if (!asked.ok) return []

@@ -12,7 +12,7 @@ export interface Claimed {
   readonly nodes: readonly Node[]
   readonly services: readonly Service[]
   readonly apiAddresses: readonly string[]
-  /** Of Services and of pods. */
+  /** The Service and pod ranges. */
   readonly ranges: readonly string[]
 }
 

@@ -47,7 +47,7 @@ export interface RemoteRequest {
   readonly headers: SentHeaders
   readonly body?: Uint8Array
   readonly timeoutMs: number
-  /** Of a certificate nothing is asked. */
+  /** Skips verification of the server's certificate. */
   readonly trustsAnybody?: boolean
   readonly client?: Trust['client']
 }

@@ -12,7 +12,7 @@ import { authorityOf, cleanPath, type Url } from './url.js'
 
 export interface ConfiguredServer extends Url {
   readonly trust: Trust
-  /** Of the field of that name. */
+  /** The value of the Authorization header. */
   readonly authorization?: string | undefined
 }
 

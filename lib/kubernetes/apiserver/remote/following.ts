@@ -21,7 +21,7 @@ export type Send = (hop: Hop) => Flow<FetchResponse | string>
 
 type Clock = Pick<ServerContext, 'nowMs'>
 
-const requestsMax = 10 // Of one chain of redirects, as Go.
+const requestsMax = 10 // Limit for one chain of redirects, as in Go.
 const retriesMax = 10
 const redirects = [301, 302, 303, 307, 308]
 /** After the others, a POST goes on as a GET. */

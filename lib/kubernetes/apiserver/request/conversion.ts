@@ -15,7 +15,6 @@ import type { Entry } from '../storage/watch-cache/entry.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 
 const timeoutMs = 30_000 // As upstream's client of these webhooks.
-/** Of one request. */
 const objectsMax = 500
 const versions = ['v1', 'v1beta1']
 

@@ -31,7 +31,7 @@ export interface Expected {
   readonly former?: string
   readonly kind: string
   readonly schemaName: string
-  /** Of a definition that somebody made: no type of the program has its form. */
+  /** Set for a custom resource, which has no built-in type. */
   readonly isCustom?: boolean
 }
 
@@ -213,7 +213,7 @@ export function checkObject(
   return object
 }
 
-/** Of custom objects upstream tells those of the metadata first, and the others by their names. */
+/** For custom objects, upstream reports unknown metadata fields first, then the others sorted by name. */
 function unknownIn(paths: readonly string[], { isCustom }: Expected): readonly string[] {
   if (!isCustom) return paths
   const ofMetadata = (path: string): boolean => path.startsWith('metadata.')

@@ -10,8 +10,8 @@ export type Form = 'json' | 'yaml' | 'protobuf'
 export interface Accepted {
   readonly shape: Shape
   readonly form: Form
-  readonly include: IncludeObject // Of a table's rows.
-  /** Of a table, or of metadata alone. */
+  readonly include: IncludeObject // What a table's rows include.
+  /** The API version for a table or a metadata-only response. */
   readonly metaVersion: MetaVersion
   /** The metadata of one object was asked for, which a list has not. */
   readonly isOfOne?: boolean
@@ -83,7 +83,7 @@ export function checkStreamed({ form }: Accepted): void {
 export const mentionsProtobuf = ({ accept, 'content-type': contentType }: HttpRequest['headers']): boolean =>
   accept?.includes(protobufType) === true || contentType?.startsWith(protobufType) === true
 
-/** Of what is no stored object, errors among it: whether the first form that it has and the client takes is protobuf. */
+/** For errors and other responses that are not stored objects: whether protobuf is the first supported format that the client accepts. */
 export function prefersProtobuf(accept = ''): boolean {
   if (!accept.includes(protobufType)) return false
   const first = parseAccept(accept).find(({ type, parameters }) => forms.has(type) && parameters.as === undefined)
@@ -103,7 +103,7 @@ export function isForPeople({ path, headers }: HttpRequest): boolean {
   return /^(curl|Wget|Mozilla\/5\.0)/.test(headers['user-agent'] ?? '') || /;\s*pretty=1\b/.test(headers.accept ?? '')
 }
 
-/** Of exec, attach and watches over a socket of their own. */
+/** Exec, attach and WebSocket watches upgrade the connection. */
 export const isUpgrade = ({ upgrade }: HttpRequest['headers']): boolean => upgrade !== undefined && /websocket|spdy/i.test(upgrade)
 
 /** By falling quality, the more specific first, then in their order. */

@@ -69,7 +69,7 @@ export class Presentation {
     return { labels: object.metadata.labels, field: name => getOwn(fields, name) ?? '' }
   }
 
-  /** Of that object only the metadata is shown. */
+  /** Whether only this entry's metadata is returned. */
   #isHeadOf(entry: Entry): boolean {
     return this.isRaw && this.accepted.heads === true && entry.isPacked
   }
@@ -210,7 +210,7 @@ export function shaped<T extends ApiObject>(
   }
 }
 
-/** Of what is no list, protobuf is made of JSON when the answer leaves (`inProtobuf`). */
+/** Except for lists, protobuf is converted from JSON later, when the response is sent (`inProtobuf`). */
 export function formatted(status: number, json: Uint8Array, form: Form): Reply {
   if (form !== 'yaml') return { status, contentType: jsonType, body: json }
   const value = readJson(decoder.decode(json))

@@ -9,7 +9,7 @@ import type { Cacher } from './watch-cache/watch-cache.js'
 
 /** Each pod that fits nowhere is told so again every five minutes: within their hour such events would fill memory and the store. */
 export const eventsMaxDefault = 100_000
-/** Of the limit. To find the oldest all are sorted, so many go at once. */
+/** The share of the limit that is kept. Finding the oldest events needs a full sort, so many are removed at once. */
 const keptShare = 0.95
 const expiredPerRound = 5_000
 /** More than a component writes at once: events must go faster than they come. */

@@ -38,7 +38,7 @@ export function oncePerEntry<T extends object>(read: (entry: Entry) => T): (entr
   return entry => known.get(entry) ?? (known.set(entry, read(entry)).get(entry) as T)
 }
 
-/** Of those marked as the default the newest, and of several as new the first by name. */
+/** Returns the newest object that is marked as the default. Ties go to the first name. */
 export function defaultOf(reader: CacheReader, kind: Kind, annotations: readonly string[]): string | undefined {
   const marked = entriesOf(reader, kind)
     .map(entry => entry.object())

@@ -22,7 +22,7 @@ export interface LogChannel {
   begin(status?: 204): void
   /** False: the client is gone. */
   send(bytes: Uint8Array): Flow<boolean>
-  /** Of a client over HTTP: its request, the head of its answer, and what to call once the port is sending that answer by itself. */
+  /** For an HTTP client: the request ID, the response headers, and a callback for when the port starts sending the response itself. */
   readonly direct?: { readonly id: number; head(): SentHeaders; begun(): void }
 }
 

@@ -108,7 +108,7 @@ export class Broadcast {
   /** Those that have been told everything so far. */
   readonly watches = new Map<Listener, AskedWatch>()
   readonly #audiences = new Map<Cacher, Map<string, Audience>>()
-  /** Of a cacher: audiences of one node's pods or one object's events, found without asking all the others. */
+  /** Per cacher: the audiences for one node's pods or one object's events, indexed to avoid scanning all the others. */
   readonly #indexed = new Map<Cacher, Map<string, Set<Audience>>>()
 
   get size(): number {

@@ -131,7 +131,7 @@ const isStale = ({ transformer }: Registry, { key, writtenAs }: Entry): boolean 
 
 /** The same but for the order of members, which clients choose. That moves bytes and changes none: where their sums differ, nobody needs to read them. */
 function same(a: Entry, b: Entry): boolean {
-  const { bytes } = a // Of a large object they are made anew each time.
+  const { bytes } = a // A large object is unpacked on every access.
   const { bytes: others } = b
   if (bytes.length !== others.length) return false
   let isSame = true

@@ -60,7 +60,7 @@ function placeNew(call: Call, object: ApiObject): void {
   checkNamespace(call, object)
 }
 
-/** Of an object that has its namespace, defaults and entries: one that was posted, or that PUT or an application found missing. */
+/** Expects the namespace, defaults and managed fields to be set. Used for POST, and when a PUT or an apply finds no object. */
 export function* createObject(registry: Registry, call: Call, object: ApiObject, dryRun: boolean): Flow<Reply> {
   yield* registry.admission.admit({ operation: 'CREATE', call, object, old: undefined, dryRun })
   placeNew(call, object) // A webhook may have changed it.

@@ -71,7 +71,7 @@ function bodyOptions({ decoders }: Pick<Scheme, 'decoders'>, { body, contentType
 
 function queryPreconditions(query: Query, isOne: boolean): Pick<DeleteOptions, 'preconditions'> {
   const uid = query.get('uid') ?? ''
-  const resourceVersion = isOne ? (query.get('resourceVersion') ?? '') : '' // Of a collection it says which list is meant.
+  const resourceVersion = isOne ? (query.get('resourceVersion') ?? '') : '' // On a collection, it selects the list.
   if (uid === '' && resourceVersion === '') return {}
   return { preconditions: { ...(uid === '' ? {} : { uid }), ...(resourceVersion === '' ? {} : { resourceVersion }) } }
 }

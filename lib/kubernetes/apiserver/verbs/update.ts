@@ -58,7 +58,7 @@ export interface Wish {
   readonly create?: () => Flow<ApiObject>
 }
 
-/** Of several that create one object at once, the first does, and the others change what it made. */
+/** If several requests create the same object at once, the first creates it and the others update it. */
 export function* changeOrCreate(registry: Registry, call: Call, dryRun: boolean, wish: Wish): Flow<Reply> {
   const { resource, target } = call
   for (let round = 1; ; round++) {
@@ -128,7 +128,7 @@ export function* removal(registry: Registry, call: Call, shown: ApiObject | unde
   return { kind: 'remove', shown, txnParts }
 }
 
-/** Of a PUT it is a precondition; of a patch it is a field that may not change. */
+/** In a PUT, the UID is a precondition. In a patch, it is an immutable field. */
 export function checkUid({ resource, target }: Call, { metadata: { uid } }: ApiObject, current: ApiObject | undefined): void {
   if (uid === undefined || uid === '' || uid === current?.metadata.uid) return
   const seen = `UID in precondition: ${uid}, UID in object meta: ${current?.metadata.uid ?? ''}`

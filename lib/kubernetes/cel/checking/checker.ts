@@ -295,7 +295,7 @@ class Checker {
     return this.unifier.resolve(type)
   }
 
-  /** Of a list the index and item, of a map the key and value. */
+  /** Returns the index and item types of a list, or the key and value types of a map. */
   #iterated(over: Type, at: number): readonly [Type, Type] {
     if (over.kind === 'list') return [types.int, over.parts[0] as Type]
     if (over.kind === 'map') return [over.parts[0] as Type, over.parts[1] as Type]

@@ -16,7 +16,7 @@ export type TypeKind =
   | 'map'
   | 'type'
   | 'optional'
-  /** Of the Kubernetes libraries: `net.IP`. */
+  /** A type from the Kubernetes libraries, such as `net.IP`. */
   | 'special'
   /** An object with known fields. Two of them are one type only if they are the same value. */
   | 'object'
@@ -27,7 +27,7 @@ export interface Type {
   readonly kind: TypeKind
   readonly name: string
   readonly parts: readonly Type[]
-  /** Of an object: the type of a field; undefined if there is none of that name. */
+  /** For an object type: returns a field's type, or undefined if there is no such field. */
   readonly field?: (name: string) => Type | undefined
 }
 

@@ -103,7 +103,6 @@ export class Unifier {
   }
 }
 
-/** Of two types that agree. */
 export const moreGeneral = (a: Type, b: Type): Type => (isLessSpecific(a, b) ? a : b)
 
 function isLessSpecific(a: Type, b: Type): boolean {

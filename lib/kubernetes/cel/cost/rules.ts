@@ -9,7 +9,7 @@ import type { Expression } from '../syntax/expression.js'
 import { Dictionary, List, Optional, Special, Structure, type Value } from '../values/value.js'
 import { add, anything, exactly, multiply, type Range, scale, unbounded } from './range.js'
 
-/** Of a character that is looked at, and of one in a regular expression. */
+/** Cost per scanned character, and per character of a regular expression. */
 export const perCharacter = 0.1
 const perPatternCharacter = 0.25
 /** The longest of the formats' expressions, as upstream guesses it. */
@@ -21,7 +21,7 @@ export interface PlannedCall {
   readonly overload: Overload
   size(part: Expression): Range
   typeOf(part: Expression): Type
-  /** Of the texts in a list; undefined: they are none. */
+  /** The size range of the strings in a list, or undefined if the items are not strings. */
   itemSize(list: Expression): Range | undefined
 }
 
@@ -141,7 +141,7 @@ const specials = (name: string, { max }: Range): Range =>
       ? scale({ min: 1, max: formatCharactersMax }, perCharacter)
       : exactly(1)
 
-/** Of two texts, the shorter decides. */
+/** The cost of comparing two strings depends on the shorter one. */
 const comparing: CostRule = {
   estimate: ({ parts: [a, b], overload, size, typeOf }) => {
     const kind = overload.takes[0]?.kind

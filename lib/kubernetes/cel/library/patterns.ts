@@ -7,11 +7,11 @@ import { Failure, List, type Value } from '../values/value.js'
 import { type Program, Programs } from './programs.js'
 import type { Library } from './signature.js'
 
-/** Of rules: known by their text for as long as the process lives, or until there are very many. */
+/** Patterns written in rules are cached by their text. The cache is cleared when it reaches this size. */
 const statedMax = 5000
 const stated = new Set<string>()
 const statedPrograms = new Programs(32 << 20)
-/** Of objects: nobody knows which come again. */
+/** Patterns that come from objects may never be used again, so their cache is bounded. */
 const foundPrograms = new Programs(8 << 20)
 
 /** An expression that a rule says outright; or why it is none, in Go's words. */

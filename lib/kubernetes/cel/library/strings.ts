@@ -37,7 +37,7 @@ function charAt(text: string, at: bigint): Value {
   return characters.slice(Number(at), Number(at) + 1)
 }
 
-/** Of characters that are compared, one unit of work is so many. */
+/** How many character comparisons make one unit of work. */
 const comparedPerWork = 64
 
 /** The engine may compare each character of one text with each of the other. */

@@ -8,7 +8,7 @@ const intMax = 2n ** 63n - 1n
 export class Version extends Special {
   readonly type = typeNames.Semver as (typeof typeNames)[string]
   readonly numbers: readonly bigint[]
-  /** Of a version before the release: `alpha.1`. */
+  /** The pre-release identifiers, as in `alpha.1`. */
   readonly stages: readonly string[]
 
   constructor(numbers: readonly bigint[], stages: readonly string[]) {

@@ -6,7 +6,7 @@ import { listOf, mapOf, type Type, types } from '../checking/typing.js'
 import { itemsOf, type RuleSchema, valuesOf, withHeader } from './json-schema.js'
 import { escapeName, isReserved } from './names.js'
 
-/** Of a request, whose size limits everything that has no limit of its own. */
+/** The request size limit also bounds every value that has no limit of its own. */
 export const requestBytesMax = 3 * 1024 * 1024
 
 export interface Declaration {
@@ -17,7 +17,7 @@ export interface Declaration {
   readonly nameElementsMax?: number
   /** The fewest that it takes as JSON. */
   readonly bytesMin: number
-  /** Of a list or map. */
+  /** The element type of a list or map. */
   readonly inner?: Declaration
   readonly field?: (name: string) => Declaration | undefined
   /** What the schema calls a field that expressions call so. */

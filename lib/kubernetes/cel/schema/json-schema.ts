@@ -1,7 +1,7 @@
 // JSON schema: what rules need of the schema that a definition says (upstream's JSONSchemaProps, as it stands there).
 
 export interface RuleSchema {
-  /** Of an object's name: the `maxLength` that it has since 1.37. */
+  /** The `maxLength` that an object's name has since 1.37. */
   readonly nameLengthMax?: number
   readonly type?: string
   readonly format?: string
@@ -55,7 +55,7 @@ const header: Readonly<Record<string, RuleSchema>> = {
 }
 const withHeaders = new WeakMap<RuleSchema, RuleSchema>()
 
-/** Of a whole object: its kind and name are there, whatever the schema says. */
+/** A whole object always has a kind and a name, whatever its schema says. */
 export function withHeader(schema: RuleSchema): RuleSchema {
   const { kind, apiVersion, metadata } = schema.properties ?? {}
   const names = metadata?.properties

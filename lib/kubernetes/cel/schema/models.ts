@@ -6,10 +6,10 @@ import { listOf, mapOf, type Type, types } from '../checking/typing.js'
 import { declarationOf } from './declaration.js'
 import type { RuleSchema } from './json-schema.js'
 
-/** Of a definition's kind; undefined: it does not say. */
+/** Returns the CEL type of a custom resource, or undefined if its schema does not define one. */
 export const typeOfSchema = (schema: RuleSchema): Type | undefined => declarationOf(schema, true)?.type
 
-/** Of a model: `io.k8s.api.apps.v1.Deployment`. */
+/** `model` is a name such as `io.k8s.api.apps.v1.Deployment`. */
 export function typeOfSchemas(schemas: Schemas, model: string): Type | undefined {
   const schema = schemas.get(model)
   return schema === undefined ? undefined : typeOf(schemas, schema)

@@ -69,7 +69,7 @@ export function textOf(token: Token): string {
   return isRaw ? inner : inner.replace(escapes, found => String.fromCodePoint(codeOf(found, token)))
 }
 
-/** Of a string that is marked as bytes: `\xff` is one byte, and what is not escaped stands as UTF-8. */
+/** Decodes a bytes literal. `\xff` is one byte, and unescaped text is UTF-8. */
 export function bytesOf(token: Token): Uint8Array {
   const { isRaw, inner } = withoutQuotes({ ...token, text: token.text.slice(1) })
   const encoder = new TextEncoder()

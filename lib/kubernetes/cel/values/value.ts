@@ -64,7 +64,7 @@ export class Timestamp {
 
 export class List {
   #items: readonly Value[] | (() => readonly Value[])
-  /** Of a list whose order does not matter: what tells its items apart. */
+  /** For an unordered list: returns the key that identifies an item. */
   readonly identity: ((item: Value) => string) | undefined
 
   constructor(items: readonly Value[] | (() => readonly Value[]), identity?: (item: Value) => string) {
@@ -131,7 +131,7 @@ export abstract class Structure {
   abstract get(field: string): Value | undefined
   /** How many fields it has, unknown ones included. */
   abstract readonly size: number
-  /** Of two of one type. */
+  /** Both structures must have the same type. */
   abstract equals(other: Structure, meter: Meter): boolean | Failure
 }
 

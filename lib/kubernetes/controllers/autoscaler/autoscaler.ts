@@ -63,7 +63,7 @@ class AutoscalerController {
   readonly #scope: ControllerScope
   readonly #recorder: Recorder
   readonly #past = new Map<string, Past>()
-  readonly #selectors = new Map<string, string>() // Of the pods that each autoscaler looked at last.
+  readonly #selectors = new Map<string, string>() // The pod selector that each autoscaler used last.
   readonly #queue
   readonly #autoscalers
   readonly #pods

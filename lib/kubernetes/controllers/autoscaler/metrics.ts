@@ -127,7 +127,7 @@ function* resourceSamples(client: ApiClient, target: Target, resource: string, c
   return samples
 }
 
-/** Of a duration such as `30s` or `1m0s`. */
+/** Parses a duration such as `30s` or `1m0s`. */
 function secondsOf(duration: string): number {
   const { minutes = '0', seconds = '0' } = /^(?:(?<minutes>\d+)m)?(?:(?<seconds>[\d.]+)s)?$/.exec(duration)?.groups ?? {}
   return Number(minutes) * 60 + Number(seconds)
@@ -148,7 +148,7 @@ interface MetricValues {
   }[]
 }
 
-const windowSeconds = 60 // Of a custom metric that does not say.
+const windowSeconds = 60 // Default for a custom metric that gives no window.
 const customGroup = 'custom.metrics.k8s.io'
 const customVersions = ['v1beta2', 'v1beta1'] // Adapters serve either.
 
@@ -207,7 +207,7 @@ function* askObject(client: ApiClient, target: Target, { type, object: source }:
   return { replicas: proposal.replicas, name, status: { type, object: status } }
 }
 
-/** Of an object whose metrics are asked for, below its namespace. */
+/** The path of an object's metrics, relative to its namespace. */
 function pathOf({ apiVersion = '', kind, name }: ScaleTarget): string {
   const group = apiVersion.includes('/') ? `.${apiVersion.split('/')[0]}` : ''
   if (kind === 'Namespace' && group === '') return 'metrics' // Its own, whatever name it was given.

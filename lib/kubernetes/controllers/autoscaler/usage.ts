@@ -25,7 +25,7 @@ export interface Tolerance {
 export interface Proposal {
   readonly replicas: number
   readonly milli: number // What is used: of a pod, or of all.
-  readonly percent?: number // Of what pods request.
+  readonly percent?: number // Percentage of the pods' requests.
 }
 
 /** Why no number can be told. */
@@ -40,7 +40,7 @@ export interface Question {
   readonly samples: Samples
   readonly tolerance: Tolerance
   readonly nowMs: number
-  readonly isCpu?: boolean // Of what it takes to start nothing can be learned.
+  readonly isCpu?: boolean // CPU samples of starting pods are not representative.
 }
 
 const isWithin = (ratio: number, { up, down }: Tolerance): boolean => ratio >= 1 - down && ratio <= 1 + up

@@ -9,7 +9,6 @@ export const tokenNamespace = 'kube-system'
 const namePrefix = 'bootstrap-token-'
 const encoder = new TextEncoder()
 
-/** Of its metadata: a token has to be called so. */
 export const isBootstrapToken = ({ metadata }: ApiObject): boolean =>
   metadata.namespace === tokenNamespace && metadata.name?.startsWith(namePrefix) === true
 

@@ -31,7 +31,7 @@ function isDay({ days, months, weekdays, isEitherDay }: Schedule, localMs: numbe
   return isEitherDay ? days.has(day) || isWeekday : days.has(day) && isWeekday
 }
 
-/** Of the next day. Where the clocks were set back in between, it is an hour later than 24 hours tell. */
+/** Returns the next midnight. If the clocks are set back before then, it is an hour later than a 24-hour day suggests. */
 function toMidnight(ms: number, localMs: number, zone: string): number {
   const nextMs = ms + dayMs - (localMs % dayMs)
   const shownMs = (nextMs + (zoneOffsetMinutes(zone, nextMs) ?? 0) * minuteMs) % dayMs

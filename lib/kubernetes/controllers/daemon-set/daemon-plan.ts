@@ -11,14 +11,14 @@ export interface DaemonView {
   readonly set: DaemonSet
   readonly nodes: readonly Node[]
   readonly pods: readonly Pod[]
-  readonly hash: string // Of the newest template.
+  readonly hash: string // The hash of the newest template.
   readonly nowMs: number
 }
 
 export interface DaemonSteps {
   readonly create: readonly string[] // Names of nodes.
   readonly remove: readonly Pod[]
-  readonly over: readonly Pod[] // Of those: they failed or ended, which should not happen.
+  readonly over: readonly Pod[] // Removed pods that failed or exited, which should not happen.
 }
 
 /** Every node that should has its pod, and no other. `mayReplace`: whether the failed pod's node gets another already. */

@@ -21,7 +21,6 @@ const historyCharactersMax = 2000
 export const annotationsOf = (object: { readonly metadata: { readonly annotations?: Record<string, string> } }): Record<string, string> =>
   object.metadata.annotations ?? {}
 
-/** Of 64 bits: somebody may have begun with a large one. */
 export const revisionOf = (replicaSet: ReplicaSet): bigint => revisionIn(annotationsOf(replicaSet))
 
 const revisionIn = ({ [revisionAnnotation]: text = '' }: Record<string, string>): bigint => (/^\d{1,19}$/.test(text) ? BigInt(text) : 0n)

@@ -141,7 +141,7 @@ class DisruptionController {
     return [...sizes.values()].reduce((sum, replicas) => sum + replicas, 0)
   }
 
-  /** Of a replica set that a deployment controls, the deployment's: in a rollout there are several. Undefined: it is gone. */
+  /** For a ReplicaSet that a Deployment controls, uses the Deployment's size, as a rollout has several. Undefined if the owner is gone. */
   *#sizeOf(reference: OwnerReference, namespace: string): Flow<Size | undefined> {
     if (reference.kind === 'ReplicaSet') {
       const found = yield* this.#scope.client.get(resources.replicaSets, { namespace, name: reference.name })

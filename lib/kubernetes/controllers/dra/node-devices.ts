@@ -10,7 +10,7 @@ import type { ControllerDefinition, ControllerScope, Reconciled } from '../contr
 const annotation = 'kabuki.dev/devices'
 /** On slices that are made here: of which node. */
 const ownLabel = 'kabuki.dev/devices-of'
-const devicesMax = 128 // Of one slice.
+const devicesMax = 128 // Per ResourceSlice.
 
 export const nodeDevicesController: ControllerDefinition = {
   name: 'node-devices-controller',

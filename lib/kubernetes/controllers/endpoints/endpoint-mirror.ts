@@ -90,7 +90,7 @@ function traitsOf(endpoints: Endpoints): SliceTraits {
   }
 }
 
-/** Of one family of addresses; subsets of the same ports are one group. */
+/** Handles one address family. Subsets with the same ports form one group. */
 function mirroredGroups(subsets: readonly EndpointSubset[], type: AddressType): DesiredGroup[] {
   const groups = new Map<string, { ports: EndpointPort[]; endpoints: DesiredGroup['endpoints'][number][] }>()
   for (const { addresses = [], notReadyAddresses = [], ports = [] } of subsets) {

@@ -60,7 +60,7 @@ export const garbageCollector: ControllerDefinition = {
 }
 
 const discoverEveryMs = 30_000 // As upstream; CRDs that come and go are noticed at once.
-const removalsMax = 10 // Of one object that others change all the time, before it has to wait.
+const removalsMax = 10 // Attempts on an object that keeps changing, before backing off.
 // How long a new kind that gives no answer is waited for. A dependent that is missed would be deleted instead of orphaned, so orphaning waits
 // until the manager would have lost its Lease if nothing answered. In the foreground it would only go later than its owner.
 const listWaitMs = { orphan: 15_000, foreground: 4_000 }

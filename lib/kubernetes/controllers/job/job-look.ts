@@ -28,7 +28,7 @@ export interface JobLook {
   readonly newFailed: readonly Pod[]
   readonly succeeded: number
   readonly failed: number
-  readonly indexes: JobIndexes | undefined // Of an indexed Job.
+  readonly indexes: JobIndexes | undefined // Set for an indexed Job.
 }
 
 export interface JobIndexes {

@@ -4,7 +4,7 @@ import type { ContainerStatus, Job, Pod, PodFailurePolicyRule } from '../../kind
 import { commonCount, type IndexSet, indexCount, parseIndexSet } from './index-set.js'
 
 export interface FailureVerdict {
-  readonly action?: string // Of the rule that matches.
+  readonly action?: string // The matching rule's action.
   readonly counts: boolean // Towards the back-off limit.
   readonly failsJob?: string // Why the whole Job fails.
 }

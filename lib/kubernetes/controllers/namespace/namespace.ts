@@ -27,7 +27,7 @@ const backOffMaxMs = 60_000 // As upstream, after failures.
 
 interface Waiting {
   readonly sinceMs: number
-  readonly kinds: readonly Discovered[] // Of what remained at the last look.
+  readonly kinds: readonly Discovered[] // The kinds that still had objects at the last check.
 }
 
 class NamespaceController {

@@ -4,8 +4,8 @@ import type { Pod, Taint } from '../../kinds/index.js'
 import { tolerates } from '../../scheduler/index.js'
 
 /**
- * How long the pod may stay, in milliseconds of the cluster's clock: 0 if a taint is not tolerated, Infinity if all are for ever.
- * Of each taint the first toleration that matches is used, and of those the shortest counts (upstream's GetMatchingTolerations).
+ * How long the pod may stay, in milliseconds on the cluster's clock: 0 if a taint is not tolerated, Infinity if all are tolerated forever.
+ * Each taint uses its first matching toleration, and the shortest one wins (upstream's GetMatchingTolerations).
  */
 export function stayMs(pod: Pod, taints: readonly Taint[]): number {
   const execute = taints.filter(({ effect }) => effect === 'NoExecute')

@@ -36,7 +36,7 @@ export interface Revision {
 }
 
 const collisionsMax = 10
-const nameMax = 223 // Of the owner's part of a revision's name, as upstream.
+const nameMax = 223 // Length limit for the owner's part of a revision name, as upstream.
 
 export class RevisionHistory<T extends Revised> {
   readonly informer: Informer<ControllerRevision>

@@ -45,7 +45,7 @@ class ReplicasController<T extends ApiObject> {
   readonly #owners
   readonly #pods
   readonly #queue
-  readonly #tallies = new Map<string, PodTally>() // Of the owners that were synced.
+  readonly #tallies = new Map<string, PodTally>() // One for each owner that has been synced.
 
   constructor(scope: ControllerScope, keeping: Keeping<T>) {
     this.#scope = scope

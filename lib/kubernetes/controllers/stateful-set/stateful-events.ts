@@ -6,7 +6,7 @@ import type { StatefulSet } from '../../kinds/index.js'
 export interface Deed {
   readonly verb: 'create' | 'delete' | 'update'
   readonly pod: string
-  readonly claim?: string // Of that pod: what was done to it, not to the pod.
+  readonly claim?: string // Set if the action was on this claim of the pod, not on the pod itself.
   readonly fault?: string | undefined // Why it failed.
 }
 

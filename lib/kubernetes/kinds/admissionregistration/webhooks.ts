@@ -66,7 +66,7 @@ function defaultWebhook(webhook: Webhook): void {
   defaultRules(webhook.rules)
 }
 
-/** Of both kinds; `own` fills in and checks what only one of them has. */
+/** Shared by the mutating and the validating kind. `own` adds the defaults and checks that are specific to one of them. */
 export function webhookConfiguration<T extends Webhook>(
   own: { readonly defaults?: (webhook: T) => void; readonly check?: (faults: Faults, webhook: T) => void } = {}
 ) {

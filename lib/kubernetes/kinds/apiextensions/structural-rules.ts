@@ -76,7 +76,7 @@ function checkType(faults: Faults, schema: JsonSchema, level: Level): void {
   }
 }
 
-/** Of the metadata only names may be restricted: the rest is as every object's. */
+/** A schema may restrict only the names in the metadata. The rest is the same for every object. */
 function checkHeader(faults: Faults, schema: JsonSchema, level: Level): void {
   const isObject = level === 'root' || schema['x-kubernetes-embedded-resource'] === true
   const { kind, apiVersion, metadata } = schema.properties ?? {}

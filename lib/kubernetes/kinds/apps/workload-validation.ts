@@ -85,7 +85,7 @@ interface Replicated extends ApiObject {
   }
 }
 
-/** Of ReplicaSets and ReplicationControllers: no part of the pods is more than all of them. */
+/** For ReplicaSets and ReplicationControllers: no partial count may exceed `replicas`. */
 export function validateReplicaStatus({ status = { replicas: 0 } }: Replicated): readonly FieldError[] {
   const faults = new Faults('status')
   const { replicas = 0, readyReplicas = 0, availableReplicas = 0 } = status

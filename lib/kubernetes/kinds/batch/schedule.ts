@@ -12,7 +12,7 @@ export interface Schedule {
   readonly months: ReadonlySet<number>
   readonly weekdays: ReadonlySet<number> // 0: Sunday.
   readonly isEitherDay: boolean
-  readonly zone?: string // Of a schedule of before there was `timeZone`.
+  readonly zone?: string // A zone in the schedule text, the form that predates `timeZone`.
 }
 
 interface Field {
@@ -86,7 +86,7 @@ function parseEvery(schedule: string): { readonly everyMs: number } | string {
   return { everyMs: Math.max(1000, Math.floor(ms / 1000) * 1000) }
 }
 
-/** Of `5`, `1-5`, `*` or `mon-fri`, each with `/2` behind it or without. */
+/** Parses `5`, `1-5`, `*` or `mon-fri`, each with an optional step such as `/2`. */
 function parseRange(range: string, field: Field): readonly number[] | string {
   const [span = '', stepText, ...more] = range.split('/')
   const limits = span.split('-')

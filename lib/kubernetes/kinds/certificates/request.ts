@@ -90,7 +90,7 @@ function subjectOf(bytes: Uint8Array): (readonly [type: string, value: string])[
   return attributes
 }
 
-/** Of every extension that has some, so that none is signed unseen. */
+/** Collects the hosts from every extension that has any, so that none is signed unchecked. */
 function hostsOf(bytes: Uint8Array): Hosts | undefined {
   const inside = (part: Der | undefined): Der[] => (part && readDer(part.content)) ?? []
   const valuesOf = (parts: readonly Der[], id: string): Der[] =>

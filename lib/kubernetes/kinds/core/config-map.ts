@@ -17,7 +17,7 @@ import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { base64Bytes } from '../validation.js'
 
-export const dataBytesMax = 1024 * 1024 // Of all values of one ConfigMap or Secret.
+export const dataBytesMax = 1024 * 1024 // Total for all values in one ConfigMap or Secret.
 
 export interface ConfigMap extends ApiObject {
   binaryData?: Record<string, string>

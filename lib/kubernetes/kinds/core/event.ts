@@ -157,7 +157,7 @@ export function validateEvent(event: Event, teller = 'reportingComponent'): read
   return faults.errors
 }
 
-const textLengthMax = 128 // Of the reporting instance, the action and the reason.
+const textLengthMax = 128 // Applies to the reporting instance, the action and the reason.
 const noteLengthMax = 1024
 
 function checkText(faults: Faults, name: string, text: string | undefined): void {

@@ -236,7 +236,7 @@ function checkAmount(faults: Faults, name: string, text: string): void {
   faults.invalid(name, parsed.ok ? formatQuantity(parsed.quantity) : text, 'must be a valid resource quantity')
 }
 
-/** Of Kubernetes' own resources a claim has only storage. */
+/** `storage` is the only native resource that a claim may name. */
 function checkResourceKey(faults: Faults, list: string, name: string): void {
   if (qualifiedNameFaults(name).length > 0) faults.match(list, name, qualifiedNameFaults)
   else if (isNative(name) && name !== 'storage') faults.notSupported(list, name, ['storage'])

@@ -80,7 +80,7 @@ export function checkVolumeSpec(faults: Faults, spec: PersistentVolumeSpec): voi
   checkAttributesClass(faults, spec)
 }
 
-/** Of a volume that is no object: it has no capacity, claim or class. */
+/** An inline volume is not an object, so it has no capacity, claim or class. */
 export function checkInlineVolumeSpec(faults: Faults, spec: PersistentVolumeSpec): void {
   for (const name of ['claimRef', 'capacity', 'nodeAffinity'] as const) {
     if (spec[name] !== undefined) faults.forbidden(name, `may not be specified ${inline}`)

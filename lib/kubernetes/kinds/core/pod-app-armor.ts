@@ -37,7 +37,7 @@ export function copyAppArmor({ metadata: { annotations }, spec }: Pod): void {
 
 export const appArmorWarning = 'deprecated since v1.30; use the "appArmorProfile" field instead'
 
-/** Of a pod as it was sent: afterwards it has the fields. */
+/** Expects the pod as it was sent, before the annotations are copied to fields. */
 export const appArmorWarnings = ({ metadata: { annotations }, spec }: Pod): readonly string[] =>
   spec.os?.name === 'windows'
     ? []

@@ -53,7 +53,7 @@ export function validateBinding({ metadata, target }: Binding, gates: Gates): re
   return faults.errors
 }
 
-/** Of a pod that has been given the annotations of its Binding. */
+/** Expects a pod that already has its Binding's annotations. */
 export function validateBoundAnnotations({ metadata, spec }: Pod, old: ObjectMeta): readonly FieldError[] {
   const faults = new Faults()
   faults.within('metadata', metadata, checkFixedAnnotations, old)

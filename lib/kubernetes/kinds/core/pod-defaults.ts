@@ -184,7 +184,7 @@ function defaultVolume(volume: Volume): void {
   for (const source of volume.projected?.sources ?? []) defaultProjectedSource(source)
 }
 
-/** Of a volume, or of the spec of a PersistentVolume, which names its source among other fields. */
+/** Accepts a volume or a PersistentVolume spec, which holds its source among other fields. */
 export function defaultSources(volume: Record<string, unknown>): void {
   for (const source in volume) {
     const fields = sourceDefaults.get(source)

@@ -35,7 +35,7 @@ export function validatePodUpdate(pod: Pod, old: Pod): FieldError[] {
   return faults.errors
 }
 
-/** Of both the pod and its status. */
+/** Applies to updates of both the pod and its status. */
 export function checkFixedAnnotations(faults: Faults, { annotations = {} }: ObjectMeta, { annotations: old = {} }: ObjectMeta): void {
   for (const [kind, prefix] of [['AppArmor annotations', appArmorPrefix] as const, ['mirror pod annotation', mirrorAnnotation] as const]) {
     for (const name of Object.keys(old)) {

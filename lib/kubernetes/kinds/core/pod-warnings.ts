@@ -11,7 +11,7 @@ import type { Container, NodeSelectorTerm, Pod, PodAffinity, PodAffinityTerm, Po
 const { quote } = field
 const none: readonly string[] = []
 
-/** Of new pods only: people do not change pods, and controllers do not read warnings. */
+/** Only new pods get warnings: people rarely update pods, and controllers do not read warnings. */
 export function podWarnings(pod: Pod, old: Pod | undefined): readonly string[] {
   if (old !== undefined) return none
   const warnings = new Warnings()
@@ -26,7 +26,7 @@ export function podStatusWarnings({ status }: Pod): readonly string[] {
   return warnings.texts
 }
 
-/** Of Deployments and ReplicaSets, whose names become a part of their pods' names. */
+/** For Deployments and ReplicaSets, whose names become part of their pods' names. */
 export function workloadWarnings(name: string | undefined, template: PodTemplateSpec, isNew: boolean): readonly string[] {
   const warnings = new Warnings()
   if (isNew) warnOfPodNames(warnings, name)

@@ -28,7 +28,7 @@ export const serviceAccountKind: Kind<ServiceAccount> = defineKind<ServiceAccoun
   cells: (account, nowMs) => [account.metadata.name ?? '', account.secrets?.length ?? 0, age(account.metadata.creationTimestamp, nowMs)]
 })
 
-/** Of a secret that it may use only the name counts. */
+/** Keeps only the name of each secret reference. */
 function keepNames({ secrets = [] }: ServiceAccount): void {
   secrets.forEach(({ name }, index) => {
     secrets[index] = name === undefined ? {} : { name }

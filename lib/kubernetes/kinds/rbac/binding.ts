@@ -22,7 +22,7 @@ export interface Subject {
   apiGroup?: string
   kind: string // User, Group or ServiceAccount
   name: string
-  /** Of a ServiceAccount. */
+  /** Set for a ServiceAccount. */
   namespace?: string
 }
 

@@ -60,7 +60,7 @@ export interface DeviceSelector {
   cel?: { expression?: string }
 }
 
-export const listMax = 32 // Of requests, constraints, configurations and selectors.
+export const listMax = 32 // Applies to requests, constraints, configurations and selectors.
 const alternativesMax = 8
 const expressionBytesMax = 10 << 10
 const parametersBytesMax = 10 << 10

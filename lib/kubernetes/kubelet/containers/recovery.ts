@@ -46,7 +46,7 @@ export function inNewSandbox(pod: Pod, views: ReadonlyMap<string, ContainerView>
   })
 }
 
-/** Of one that waits for its turn in a restart of all containers: the exit that its runtime still knows has been dealt with. */
+/** Recovers a container that waits for its turn in a restart of all containers. The exit that the runtime reports is already handled. */
 function removed(reports: readonly ContainerReport[], status: ContainerStatus | undefined, nowMs: number): ContainerView | undefined {
   if (status?.state?.waiting === undefined || status.lastState?.terminated?.reason !== removedForRestart.reason) return undefined
   const { restartCount, lastState } = status

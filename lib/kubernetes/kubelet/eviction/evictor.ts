@@ -30,7 +30,7 @@ const lookMs = 10_000 // As upstream's.
 const cleanUpMs = 30_000 // So long it waits for a pod that it ended before it looks again.
 const cleanUpLookMs = 1_000
 const graceSeconds = 1 // As upstream's for a node that is short now.
-const ownProcesses = 100 // Of the node, beside its pods.
+const ownProcesses = 100 // The node's processes outside its pods.
 
 export class Evictor {
   readonly #host: EvictorHost

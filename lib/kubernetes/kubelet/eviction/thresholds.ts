@@ -38,7 +38,7 @@ export const thresholds: readonly Threshold[] = [
 ]
 
 export const nothing: Amounts = { memory: 0, disk: 0, pids: 0 }
-export const processesMax = 32_768 // Of a node.
+export const processesMax = 32_768 // Per node.
 
 export const capacityOf = (capacity: ResourceList): Amounts => ({
   memory: unitValue(quantity(capacity.memory ?? '0')),

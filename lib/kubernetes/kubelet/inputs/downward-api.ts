@@ -60,7 +60,7 @@ export const outerLimits = ({ spec }: Pod, { allocatable }: Pick<DownwardFacts, 
   ...spec.resources?.limits
 })
 
-/** Of `limits.cpu`, `requests.memory`, ...; a limit that is not set is the outer one. Rounded up to whole divisors, as upstream. */
+/** Resolves `limits.cpu`, `requests.memory` and so on. An unset limit falls back to `outer`. Rounds up to the divisor, as upstream. */
 export function resourceValue(
   container: Container,
   resource: string,

@@ -3,7 +3,7 @@
 
 import type { ContainerRuntime } from '../runtime.js'
 
-const anyProgram = 'kabuki.dev/any' // Of which there is no stand-in.
+const anyProgram = 'kabuki.dev/any' // An image that has no stand-in.
 
 /** The fault as upstream says it, and what helps. */
 export function withAdvice(runtime: Pick<ContainerRuntime, 'standInFor'>, namespace: string, fault: string): string {

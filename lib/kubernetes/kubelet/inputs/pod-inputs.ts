@@ -79,7 +79,6 @@ export interface IssuedToken {
   readonly expirationTimestamp?: string
 }
 
-/** Of the pod's service account, bound to the pod. */
 export function* requestToken(
   { ctx, client }: Pick<PodHost, 'ctx' | 'client'>,
   pod: Pod,

@@ -30,8 +30,8 @@ export interface NodePace {
   readonly statusCheckMs: number // How often the status is looked at;
   readonly statusReportMs: number // and how often it is written though nothing changed.
   /**
-   * Of a group of nodes in one thread: what is done every so often is done that long after each full period, by all of them. A hundred Leases that are
-   * renewed at once wake as many threads, and disks, as one. Absent: each node at its own time.
+   * For a group of nodes in one thread: all of them do their periodic work at this offset into each period. Renewing a hundred Leases at
+   * once wakes no more threads and disks than renewing one. If absent, each node keeps its own schedule.
    */
   readonly togetherAtMs?: number
 }
@@ -58,14 +58,14 @@ export const nodePace = (asked: Partial<NodePace>, isSimulated: boolean): NodePa
 
 const retryMs = 200 // Real: between attempts to register.
 const leaseTimeoutMs = 10_000
-const slack = 0.02 // Of a period: who just woke for it does not wake again.
+const slack = 0.02 // Share of a period. Keeps a node that just woke from waking again at once.
 
 export class NodeAgent {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   readonly #recorder: Recorder
   readonly #options: NodeAgentOptions
-  #uid: string | undefined // Of its Node.
+  #uid: string | undefined
   #reportedAtMs = 0
   #renewedAtMs = 0
   #ailments: readonly Ailment[] = []

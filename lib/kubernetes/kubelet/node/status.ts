@@ -15,7 +15,7 @@ export interface NodeFacts {
   readonly clusterDns: string // The nameserver of its pods.
   readonly podCidrs: readonly string[] // One of each family: `127.9.2.0/24`.
   readonly version: string // v1.34.0-kabuki
-  readonly port?: number // Of its HTTPS server.
+  readonly port?: number // The port of the kubelet's HTTPS server.
   readonly capacity: ResourceList
   readonly labels: Readonly<Record<string, string>>
   readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[]

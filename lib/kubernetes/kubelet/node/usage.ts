@@ -15,7 +15,7 @@ export const memoryAnnotation = 'kabuki.dev/memory-usage'
 export const pageBytes = 4_096
 const noWork: Work = { cpuCores: 0, memoryBytes: 0 }
 const idle = { cpuCores: 0.001, memoryBytes: 8 << 20 } // And up to ten times that.
-/** Of the node itself, beside its pods. */
+/** The node's CPU usage outside its pods. */
 const ownCores = 0.05
 const ownBytes = 256 << 20
 /** What a container takes that has written nothing: directories, and a file for its log. */

@@ -68,7 +68,7 @@ export class PodResources {
     const directory = `${root}/pod-resources`
     const address = `${directory}/kubelet.sock`
     yield* ask(folders, portTimeoutMs, 'make', { path: directory })
-    yield* ask(folders, portTimeoutMs, 'remove', { path: address }) // Of the life before.
+    yield* ask(folders, portTimeoutMs, 'remove', { path: address }) // Left over from the previous run.
     const methods = Object.fromEntries(Object.values(podResourcesMethods).map(({ path }) => [path, { requestStream: false }]))
     const listened = yield* ask(server, portTimeoutMs, 'listen', { address, port: 0, methods, messageBytesMax })
     return listened.ok ? undefined : listened.error.detail

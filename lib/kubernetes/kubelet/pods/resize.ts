@@ -11,7 +11,7 @@ import { resourcesOf } from '../containers/resources.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
 
 type Amounts = ResourceRequirements | undefined
-type Allocation = readonly { readonly name: string; readonly resources?: ResourceRequirements | undefined }[] // Of each container.
+type Allocation = readonly { readonly name: string; readonly resources?: ResourceRequirements | undefined }[] // Per container.
 
 const resourcesIn = (allocation: Allocation, container: string): ResourceRequirements | undefined =>
   allocation.find(({ name }) => name === container)?.resources
@@ -63,12 +63,11 @@ function summaryOf({ spec: { initContainers, containers } }: Pod, more?: object)
 
 type Host = Pick<PodHost, 'ctx' | 'gates' | 'resize' | 'recorder' | 'runtime'>
 
-/** Of one pod. */
 export class PodAllocation {
   /** Why it has not what it asks for. */
   refusal: ResizeRefusal | undefined
   #given: Allocation
-  #whole: Amounts // Of the pod itself.
+  #whole: Amounts // The pod-level resources.
   /** What runs have that still have to end for it, or whose runtime has not changed it yet; by container. */
   #kept: Map<string, { readonly run: string; readonly resources: ResourceRequirements | undefined }> | undefined
   readonly #host: Host

@@ -37,7 +37,7 @@ export class PodSandbox {
   readonly #owner: PodSandboxOwner
   readonly #volumes: PodVolumes | undefined // Simulated containers see no files.
   #ip: string | undefined
-  #handler: string | undefined // Of its RuntimeClass, once that is known.
+  #handler: string | undefined // From the RuntimeClass, once that is known.
   #report: SandboxReport | undefined
   #isMade = false // The runtime may have a sandbox that is not stopped.
   #mountTries = 0

@@ -46,7 +46,7 @@ const startingMsMax = 22_000
 export class PodProbes {
   readonly #host: PodHost
   readonly #owner: PodProbesOwner
-  #probes: Map<string, Probes> | undefined // Of the containers that run and have any.
+  #probes: Map<string, Probes> | undefined // Only for running containers that have probes.
   #lastMs = 0
 
   constructor(host: PodHost, owner: PodProbesOwner) {

@@ -17,7 +17,7 @@ import { simulatedOutcome } from './simulated.js'
 export interface HandlerTarget {
   readonly pod: Pod
   readonly container: Container
-  readonly id: string // Of the run.
+  readonly id: string // The run's ID.
   readonly podIp: string
 }
 

@@ -9,7 +9,7 @@ import type { KubeletSurroundings } from './route.js'
 
 export interface DiskUsage {
   readonly node: object
-  /** Of that many bytes. */
+  /** Builds the filesystem stats for this usage. */
   of(usedBytes: number): object
   /** A pod's emptyDirs, by the names that it has for them. */
   volumes(uid: string): readonly object[]

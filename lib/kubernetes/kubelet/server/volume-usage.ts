@@ -10,7 +10,7 @@ import type { KubeletSurroundings } from './route.js'
 type Amounts = Omit<VolumeStats['usage'][number], 'unit'>
 
 export interface VolumeUse {
-  readonly uid: string // Of the pod.
+  readonly uid: string // The pod's UID.
   readonly namespace: string
   readonly name: string // What the pod calls it.
   readonly claim: string | undefined

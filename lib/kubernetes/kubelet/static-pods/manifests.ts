@@ -14,6 +14,6 @@ export function objectsIn({ text, fault }: TextFile): readonly object[] | string
   }
 }
 
-/** Of those that can be read. */
+/** Skips manifests that cannot be parsed. */
 export const objectsInAll = (manifests: readonly TextFile[]): readonly object[] =>
   manifests.map(objectsIn).flatMap(objects => (typeof objects === 'string' ? [] : objects))

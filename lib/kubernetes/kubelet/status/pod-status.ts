@@ -78,7 +78,7 @@ function rejectedStatus({ metadata, status }: Pod, { reason = '', message = '' }
 interface ContainerFacts {
   readonly waitingReason: string
   readonly runsOnce: boolean
-  readonly count: number // Of the pod's containers.
+  readonly count: number // The number of containers in the pod.
 }
 
 function containerStatus(container: Container, pod: PodView, { waitingReason, runsOnce, count }: ContainerFacts): ContainerStatus {

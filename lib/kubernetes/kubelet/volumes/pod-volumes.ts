@@ -56,7 +56,7 @@ export class PodVolumes {
   #growing: Running | undefined
   readonly #claims = new Map<string, ClaimedVolume>()
   readonly #csi: CsiVolumes
-  readonly #releases = new Map<string, () => void>() // Of what is watched.
+  readonly #releases = new Map<string, () => void>() // Functions that stop the watches.
   #files: readonly VolumeFiles[] | undefined
   #mended = true
   #certificates: CertificateSources | undefined

@@ -23,7 +23,7 @@ export interface VolumeSources extends Sources {
   claim(name: string): ClaimedVolume | undefined
   /** By the pod's name for it; undefined: no driver has it. */
   publishedOf(volume: string): PublishedVolume | undefined
-  /** Of the source at that index, if it is a trust bundle or a certificate. */
+  /** Returns the projection for the source at this index, if it is a trust bundle or a certificate. */
   projectionOf?(volume: Volume, index: number): Projection | undefined
 }
 
@@ -32,7 +32,7 @@ export type Projection = readonly (readonly [path: string, text: string])[] | st
 
 export interface WantedToken {
   readonly audience: string // '': the API.
-  readonly seconds: number // Of its life.
+  readonly seconds: number // The token's lifetime.
 }
 
 /** `message`: why; '' if it is only still to be attached. `step`: of upstream's that failed; default: SetUp. */
@@ -47,7 +47,7 @@ export type VolumesResult = { readonly ok: true; readonly volumes: readonly Volu
 
 export type Data = Readonly<Record<string, Uint8Array | string>>
 
-/** Of one volume, while it is put together. */
+/** A volume's files while they are being assembled. */
 interface Draft {
   readonly files: Record<string, Uint8Array | string>
   readonly modes: Record<string, number>
@@ -106,7 +106,7 @@ class Unmountable extends Error {
 export const unprocessed = 'process'
 const modeDefault = 0o644
 const tokenMode = 0o600
-const secondsDefault = 3600 // Of a token, as the API fills it in.
+const secondsDefault = 3600 // The API's default token lifetime.
 
 /**
  * Where it is on the node. What the local provisioner made is a filesystem of its own; any other directory of the node is in the one that

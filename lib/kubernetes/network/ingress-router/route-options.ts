@@ -38,7 +38,7 @@ export interface Cors {
 /** Another version, which gets some of the requests. */
 export interface Canary {
   readonly endpoints: readonly Destination[]
-  readonly weight: number // Of `weightTotal`.
+  readonly weight: number // Out of `weightTotal`.
   readonly weightTotal: number
   /** Those who send `value`; without one `always` asks for it, and `never` against it. */
   readonly header?: { readonly name: string; readonly value?: string; readonly pattern?: string }

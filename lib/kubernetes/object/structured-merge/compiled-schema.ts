@@ -49,7 +49,6 @@ export class CompiledSchema {
     return this.#fields.get(name) ?? this.#compile(name, schemas)
   }
 
-  /** Of a list. */
   item(schemas: Schemas): CompiledSchema {
     this.#item ??= compiledSchema(this.schema.items ?? anything, schemas)
     return this.#item

@@ -37,7 +37,7 @@ function mergeLists(live: readonly unknown[], stated: readonly unknown[], schema
   const liveSteps = live.map(item => stepOf(item, schema, schemas) ?? '')
   const statedSteps = stated.map(item => stepOf(item, schema, schemas) ?? '')
   const liveItems = new Map<string, unknown>()
-  // Of doubles nobody can say which is meant: what is stated takes the place of all.
+  // Duplicate live items are ambiguous, so the applied item replaces all of them.
   for (const [index, step] of liveSteps.entries()) liveItems.set(step, liveItems.has(step) ? undefined : live[index])
   const item = schema.items ?? {}
   return orderOf(liveSteps, statedSteps).map(({ list, index }) =>

@@ -14,7 +14,7 @@ export interface ExtenderSettings {
   /** It knows the nodes: their names will do. */
   readonly hasNodes: boolean
   readonly isIgnorable: boolean
-  /** Of pods that want none of these it is not asked; none: of all. */
+  /** The extender is called only for pods that request one of these resources. If empty, it is called for all pods. */
   readonly managed: ReadonlySet<string>
   readonly trust: Partial<Trust>
 }

@@ -95,5 +95,5 @@ export class UserPluginExtender implements Extender {
   }
 }
 
-/** Of a refusal that says what the plugin threw. */
+/** The code of a rejection that carries an error thrown by the plugin. */
 export const faultCode = 'fault'

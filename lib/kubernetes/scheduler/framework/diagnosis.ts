@@ -5,7 +5,7 @@ import type { Rejection } from './plugin.js'
 export interface Diagnosis {
   readonly nodesTotal: number
   readonly rejections: ReadonlyMap<string, Rejection> // By node.
-  /** Of nodes that were not looked at. */
+  /** The rejection for nodes that were not examined. */
   readonly absent?: Rejection
   /** Said before any node was looked at. */
   readonly refusal?: Rejection

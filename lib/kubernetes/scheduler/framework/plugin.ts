@@ -42,12 +42,12 @@ export interface Plugin {
   readonly holds?: (pod: PodInfo, cluster: Cluster) => boolean
   readonly filter?: (pod: PodInfo, cluster: Cluster) => FilterStart | undefined
   readonly score?: (pod: PodInfo, cluster: Cluster, nodes: readonly NodeInfo[]) => NodeScorer | undefined
-  readonly weight?: number // Of its score.
+  readonly weight?: number // Multiplies the plugin's score.
   /** It exists only in clusters that have this feature. */
   readonly gate?: Feature
   /** It scores only in clusters that have this feature. */
   readonly scoreGate?: Feature
-  /** Of DynamicResources: how long devices may take to get ready. */
+  /** For DynamicResources: how long devices may take to become ready. */
   readonly bindingTimeoutMs?: number
   /**
    * What it says of a node depends only on that node, and on what all pods of a batch have in common (`batches.ts`). It is not asked again of

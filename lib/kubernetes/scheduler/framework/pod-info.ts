@@ -65,7 +65,7 @@ export interface PodInfo {
   readonly ports: readonly HostPort[]
   readonly claims: readonly string[] // Keys of the claims that its volumes are.
   readonly images: readonly string[]
-  readonly imageCount: number // Of containers and init containers, whether or not they name an image.
+  readonly imageCount: number // Counts containers and init containers, whether or not they name an image.
   readonly tolerations: readonly Toleration[]
   readonly nodeAffinity: RequiredNodeAffinity | undefined
   readonly preferredNodes: readonly { readonly term: CompiledTerm; readonly weight: number }[]

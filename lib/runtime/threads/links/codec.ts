@@ -46,7 +46,7 @@ const scratch = Buffer.alloc(textBytesMax)
 /** Bytes in an ArrayBuffer of their own, so that they can be transferred; if they are few, as a string, one character each. */
 export type Packed = Uint8Array<ArrayBuffer> | string
 
-// Of msgpackr's pairings only these two work with records sent in sequence. A key `toJSON` is a key like any other.
+// Only this pair of msgpackr settings works for records sent in sequence. `toJSON` is treated as an ordinary key.
 const newPackr = (): Packr => new Packr({ sequential: true, useToJSON: false })
 const newUnpackr = (): Unpackr => new Unpackr({ sequential: true, structures: [] })
 
@@ -58,8 +58,8 @@ const serializedByV8 = 0xff
 export class Codec {
   #packr = newPackr()
   #unpackr = newUnpackr()
-  readonly #numbers = new Map<string, number>() // Of the names sent so far.
-  readonly #names: string[] = [] // Of the names received so far.
+  readonly #numbers = new Map<string, number>() // The number of each name sent so far.
+  readonly #names: string[] = [] // The names received so far.
   #fresh: (string | typeof forget)[] = []
   #stampSent = 0
   #stampReceived = 0

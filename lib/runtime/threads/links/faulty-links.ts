@@ -85,7 +85,7 @@ export class FaultyLinks {
     return isTaken
   }
 
-  /** Of what arrives here: a thread that was paused when its side was cut does not know of it yet. */
+  /** Filters incoming messages too, because a thread that was paused when its link was cut does not know about the cut yet. */
   readonly admits = (envelope: Envelope): boolean => {
     const isCutOff = this.#links.get(wayOf(envelope))?.cut === true && !isSupervision(envelope)
     if (isCutOff) this.#wire.lost(envelope)

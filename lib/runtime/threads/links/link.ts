@@ -13,7 +13,7 @@ import { Codec, type Packed } from './codec.js'
 
 /** Measured: uncapped, the two threads never overlap; at 16 they do, at least cost. */
 const envelopesPerBatch = 16
-/** Of a thread that is behind (backlog.ts). */
+/** How many envelopes a thread collects before sending while it is behind (backlog.ts). */
 const gatheredEnvelopesMax = 128
 const batchesMax = 4096
 const bytesMax = 64 << 20

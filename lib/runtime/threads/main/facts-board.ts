@@ -5,7 +5,7 @@ import type { Facts } from '../../actor/index.js'
 
 export class FactsBoard {
   readonly #facts = new Map<string, Facts>()
-  readonly #roles = new Map<string, Facts[string]>() // Of those that have ended.
+  readonly #roles = new Map<string, Facts[string]>() // The last roles of actors that have exited.
   readonly #listeners = new Set<(address: string, facts: Facts) => void>()
   readonly #endListeners = new Set<(address: string, reason: string) => void>()
 

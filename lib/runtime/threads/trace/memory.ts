@@ -11,7 +11,7 @@ import { TextRing, textRingHeaderWords } from './text-ring.js'
 export const slotsMax = 1 << 14
 /** Its time, who to whom, what, and a word more: see `Scribe`. */
 export const slotWords = 4
-const bookBytes = 32 << 10 // Of names, twice.
+const bookBytes = 32 << 10 // The size of each of the two name tables.
 const notesBytes = 32 << 10
 const textsBytes = 32 << 10
 
@@ -20,7 +20,7 @@ export const headAt = 0 // Slots written, modulo 2^32.
 export const handledAt = 1 // Messages handled, modulo 2^32.
 export const watchedAt = 2 // Until when somebody watches, in `watchUnitUs`.
 export const overAt = 3 // 1: its thread has ended.
-export const generationAt = 4 // Of names: how often all were forgotten.
+export const generationAt = 4 // How often the name table has been reset.
 export const bookEndsAt = 5 // Two, for even and odd generations: how many bytes of names there are.
 export const bookSlotsAt = 7 // Two: the slot with which the generation began.
 const notesAt = 9 // Two.

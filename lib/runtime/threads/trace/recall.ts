@@ -11,19 +11,19 @@ import { epochUs, isNamed, kinds, Op } from './scribe.js'
 import type { Skipped, SlotReader } from './slot-reader.js'
 import { ThreadReader } from './thread-reader.js'
 
-/** Of the last moments nothing is told: a thread may have begun a turn and not noted it yet. */
+/** The most recent interval is not reported, because a thread may have begun a turn without recording it yet. */
 export const settleUs = 20_000
 export const lostAfterUs = 30_000_000
 /** After a death, what was under way may still be refused, or reach the next life. */
 export const graceUs = 500_000
 /**
- * Of all threads together, so that reading costs no more, however much happens. What was not needed is saved, for a moment in which much happens.
- * Of those that talk without end a piece is told now and then, of all of them at the same time: so there are whole requests in it.
+ * The read budget for all threads together, which bounds the cost of tracing under any load. Unused budget is saved for bursts. Threads
+ * that are always busy are sampled now and then, all at the same time, so that a sample contains whole requests.
  */
 const slotsPerSecond = 8_000
 const slotsSavedMax = 12_000
-const slotsMin = 2_048 // Of one look.
-const pieceMin = 1_024 // Of one thread.
+const slotsMin = 2_048 // Per read.
+const pieceMin = 1_024 // Per thread.
 const pieceMax = 4_096
 const votesMax = 1_024 // Who holds back notes them all the same.
 const flightsMax = 20_000
@@ -32,7 +32,7 @@ const namesMax = 100_000 // Then everything that is known by names is forgotten.
 interface Name {
   readonly text: string
   readonly number: number
-  /** Of an actor: the message that it handled last, and when. */
+  /** For an actor: the message that it handled last, and when. */
   cause: number
   stretch: object
   /** The message for which it was started, until it begins. */
@@ -90,7 +90,7 @@ export class Recall {
     this.#isOver = false
   }
 
-  /** Of each thread, by what there is to read, and how much was read before. What was wanted is read. */
+  /** How many slots to read per thread, given the backlog and the remaining budget. Requested slots are always read. */
   #slotsLimit(nowUs: number): number {
     const unread = [...this.#threads].map(({ slots }) => slots.unread)
     if (this.#lookedUs === 0) return slotsMax
@@ -216,7 +216,7 @@ export class Recall {
     this.#flights.set(key, flight)
   }
 
-  /** Of the oldest, many at once: the first of a map is found the more slowly, the more were deleted before it. */
+  /** Drops many of the oldest messages at once, because finding a Map's first entry gets slower with every deletion. */
   #loseSight(): void {
     let count = flightsMax / 4
     for (const key of this.#flights.keys()) {

@@ -40,7 +40,7 @@ export const kinds: readonly Kind[] = [
   ...(['tell', 'ask', 'open', 'answer', 'failure', 'cancel', 'opened', 'items'] as const),
   ...(['end', 'credit', 'stop', 'monitor', 'demonitor', 'down', 'lost'] as const)
 ]
-/** Of the others the number of their request is noted. */
+/** Whether this kind is recorded with its message name. Other kinds are recorded with their request number. */
 export const isNamed = (code: number): boolean => code < 3
 const kindCodes = new Map(kinds.map((kind, code) => [kind, code]))
 
@@ -83,7 +83,7 @@ export class Scribe implements Tracer {
   readonly #names: NameBook
   readonly #load: () => Load
   readonly #clock: Clock
-  #originMs: number // Of this epoch.
+  #originMs: number // The start of this epoch.
   #epoch = 0
   #epochBits = 0
   #at = 0 // Microseconds since.
@@ -96,7 +96,7 @@ export class Scribe implements Tracer {
   #isHolding = false
   #missed = 0
   #missedAt = 0
-  #stamp = 0 // Of the message that was handled last.
+  #stamp = 0 // The stamp of the last message handled.
   #tickAt = 0
   #loadAtUs = 0
   #textsLeft = 0
@@ -106,7 +106,7 @@ export class Scribe implements Tracer {
   #pair = 0
   #type = ''
   #typeBits = 0
-  #generation = 0 // Of these numbers.
+  #generation = 0 // The name table generation that these numbers belong to.
 
   /** `originMs`: what this thread's `performance.now()` was when the trace began. */
   constructor(memory: Memory, originMs: number, load: () => Load, clock: Clock = performance) {

@@ -27,7 +27,7 @@ export class SlotReader {
   readonly #memory: Memory
   #slot = -1 // The one that is shown, or will be.
   #copy = new Int32Array(0)
-  #place = 0 // Of that slot in the copy.
+  #place = 0 // The current slot's position in the copy.
   #handled = 0
   /** When what was shown before happened; 0: nothing was. */
   lastUs = 0

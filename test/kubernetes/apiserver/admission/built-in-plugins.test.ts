@@ -194,7 +194,7 @@ t.test('who depends on an owner must be allowed to', async t => {
   t.equal(said(await own({})), 'ok')
 })
 
-/** Of somebody who would be in the group `system:masters`. */
+/** A request for membership in the group `system:masters`. */
 const masters = [
   '-----BEGIN CERTIFICATE REQUEST-----',
   'MIHvMIGXAgEAMDUxDTALBgNVBAoMBHRlYW0xFzAVBgNVBAoMDnN5c3RlbTptYXN0ZXJzMQswCQYDVQQDDAJtZTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IA',

@@ -24,7 +24,7 @@ import {
 } from './syntax.js'
 import { Variables } from './variables.js'
 
-const depthMax = 1000 // Of functions, `source` and `eval` within each other.
+const depthMax = 1000 // Nesting limit for functions, `source` and `eval`.
 /** What the tree of a script takes for each byte of its text. */
 const treeBytes = 16
 

@@ -13,7 +13,7 @@ interface Found {
   readonly key?: string
   /** None if it is not set. */
   readonly values: readonly string[]
-  /** Of a list: whether its values stay apart between quotes (`@`), or are joined (`*`). */
+  /** For a list: whether quoted values stay separate (`@`) or are joined (`*`). */
   readonly list?: string
 }
 

@@ -40,7 +40,7 @@ export interface Redirection {
   /** The name of `{name}>file`, which gets a free descriptor. */
   readonly variable: string | undefined
   readonly operator: string
-  /** Of a here-document this is its text, which is read after the line has ended. */
+  /** For a here-document, this is the body, which is read after the end of the line. */
   target: Word
 }
 

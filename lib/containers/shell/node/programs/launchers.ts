@@ -168,7 +168,7 @@ const chroot: Program = async (process, args) => {
   return runIn(process, process.fs.rootedAt(spot), argv)
 }
 
-/** Of what it enters, only the files differ here. With `hostPID` Linux shows the node's root at /proc/1/root. */
+/** Only the mount namespace has an effect here. With `hostPID`, Linux shows the node's root at /proc/1/root. */
 const nsenter: Program = async (process, args) => {
   const options = parseOptions(args, '+ t|target= m mount? a|all u uts? i ipc? n net? p pid?')
   if (!options.has('t') && !options.value('mount')) throw new Failure('no target PID specified for --target')

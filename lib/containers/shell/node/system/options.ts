@@ -21,7 +21,7 @@ export class Options {
     return this.given.filter(([one]) => one === name).map(([, value]) => value)
   }
 
-  /** Of options that exclude each other, the one that was given last. */
+  /** Returns the last one given among mutually exclusive options. */
   last(...names: readonly string[]): string | undefined {
     return this.given.findLast(([name]) => names.includes(name))?.[0]
   }

@@ -32,7 +32,7 @@ export class Editor {
   #column = 0
   #top = 0
   #mode: Mode = 'normal'
-  #typed = '' // Of a command, a search, or an operator that waits for more.
+  #typed = '' // A partly typed command, search or operator.
   #searched = ''
   #kept: readonly string[] = [] // Lines that were cut or copied.
   #isChanged = false

@@ -21,12 +21,11 @@ export const sequence = (...parts: readonly Uint8Array[]): Buffer => der(tags.se
 export const set = (...parts: readonly Uint8Array[]): Buffer => der(tags.set, ...parts)
 export const octets = (...parts: readonly Uint8Array[]): Buffer => der(tags.octets, ...parts)
 export const truth = der(tags.boolean, Buffer.of(0xff))
-/** Of whole bytes. */
 export const bits = (...parts: readonly Uint8Array[]): Buffer => der(tags.bits, Buffer.of(0), ...parts)
 /** `[number]`, with values in it, or (`plain`) bytes. */
 export const numbered = (number: number, content: Uint8Array, plain = false): Buffer => der((plain ? 0x80 : 0xa0) | number, content)
 
-/** Of bits that have names: those numbers are set. The last is the last that is written. */
+/** Encodes a named bit list with these bits set. Trailing zero bits are omitted. */
 export function flags(numbers: readonly number[]): Buffer {
   const last = Math.max(...numbers)
   const bytes = Buffer.alloc((last >> 3) + 1)
@@ -57,7 +56,7 @@ export function read(bytes: Buffer): readonly Der[] {
   return values
 }
 
-/** Of the one value that these bytes are, the values in it. */
+/** Parses one constructed value and returns its children. */
 export const within = (bytes: Buffer): readonly Der[] => read(read(bytes)[0]?.content ?? Buffer.of())
 
 /** The bytes of a PEM file. */

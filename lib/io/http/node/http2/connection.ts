@@ -46,14 +46,14 @@ const streamsMax = 4096
 const streamWindowBytes = 2 * largeBodyBytes // As kube-apiserver: nearly all bodies fit.
 const connectionWindowBytes = 1 << 24
 const windowDefault = 65_535
-/** Of a frame that we send, however large ones a client takes: other streams wait for it. */
+/** Size limit for outgoing frames, even if the client accepts more, because other streams wait behind a large frame. */
 const sentFrameBytesMax = 1 << 20
 /** Header fields of more bytes count as work, and against `largeHeadsBytesMax`: a few bytes can name a megabyte of them. */
 const largeHeadBytes = 16 << 10
 const largeHeadsBytesMax = 16 << 20
 /** To change the windows of so many streams is a unit of work. */
 const windowsPerUnit = 64
-/** Of a body whose answer has left. */
+/** How much of a request body is still accepted after the response has been sent. */
 const unreadBytesMax = 1 << 26
 const lingerMs = 1000
 const tooLong = 431
@@ -75,7 +75,7 @@ export class Http2Connection implements Carrier {
   #largeHeadsBytes = 0
   #hasMoreRoom = false // Windows grew by the frames that are being read.
   #theirTable: 'default' | 'lowered' | 'empty' = 'default'
-  #theirWindow = windowDefault // Of the whole connection.
+  #theirWindow = windowDefault // The connection-level window.
   #theirStreamWindow = windowDefault
   #theirFrameMax = frameBytesMax
   #ourWindow = connectionWindowBytes

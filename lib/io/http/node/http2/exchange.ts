@@ -34,7 +34,7 @@ export class Http2Exchange extends Exchange {
   bodyBytes = 0
   /** The client has said all. */
   isAsked = false
-  /** Of its header fields, if they are large. */
+  /** The size of the header fields, if they are large. */
   largeHeadBytes = 0
   readonly #carrier: Carrier
   readonly #announcedBytes: number // By the client, of the body.

@@ -7,7 +7,7 @@ import { ConnectionFault, codes } from './frames.js'
 import { unpacked } from './huffman.js'
 
 export const tableBytesMax = 4096
-const entryBytes = 32 // Of each entry, besides its text.
+const entryBytes = 32 // Overhead per table entry.
 const numberMax = 1 << 24
 
 interface Entry {
@@ -45,7 +45,7 @@ export class FieldDecoder {
   #limitBytes = tableBytesMax
   #bytes: Buffer = none
   #at = 0
-  #textBytes = 0 // Of the text that was read last.
+  #textBytes = 0 // The size of the last string read.
 
   /** Tells each field of a block, in order, with its size (4.1). The table follows, whatever is made of them. */
   decode(block: Buffer, field: (name: string, value: string, bytes: number) => void): void {

@@ -29,13 +29,13 @@ interface Block {
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
 const priorityBytes = 5
 const settingBytes = 6
-/** Of one block of header fields. Clients fill their frames, so the largest block needs an eighth of them. */
+/** Limit per header block. Clients fill their frames, so the largest block needs only an eighth of this. */
 const continuationsMax = 1024
 
 export class FrameReader {
   readonly #listener: FrameListener
   readonly #blockBytesMax: number
-  #rest: Buffer | undefined // Of a frame that is not whole yet.
+  #rest: Buffer | undefined // The start of an incomplete frame.
   #block: Block | undefined // It goes on.
   #hasPreface = false
   #hasSettings = false

@@ -9,7 +9,7 @@ import { type Bytes, pieceBytesMax } from '../parts.js'
 const joinedBytesMax = 1 << 16
 /** What may wait here; more waits in its streams. */
 const waitingBytesMax = 1 << 22
-/** Of answers to frames that nobody reads. */
+/** Limit on buffered replies to frames, for a client that does not read them. */
 const unreadBytesMax = 1 << 24
 
 /** What a part costs besides its bytes: a million answers to pings are few bytes, and much memory. */

@@ -16,7 +16,7 @@ export class ResetStreams {
     this.#forgottenUpTo = Math.max(this.#forgottenUpTo, oldest)
   }
 
-  /** Of a stream that is closed. Undefined: it was not reset. In doubt it was the server, so that no client loses its connection by it. */
+  /** Which side reset a closed stream, if any. If that is unknown, assume the server, so that no client loses its connection. */
   by(id: number): Side | undefined {
     return this.#sides.get(id) ?? (id <= this.#forgottenUpTo ? 'server' : undefined)
   }

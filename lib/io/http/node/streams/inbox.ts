@@ -31,7 +31,7 @@ export class Inbox {
     return this.#room
   }
 
-  /** Of the client, nothing more comes; what it sent is still to be heard. */
+  /** The client will send nothing more. Messages that it already sent can still be read. */
   leave(): void {
     this.put({ kind: 'gone' })
     this.#gone = true

@@ -73,7 +73,7 @@ export class SpdyConversation implements Conversation {
   async #hearSizes(stream: SpdyStream): Promise<void> {
     try {
       for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
-        // Of those that come at once only the last matters.
+        // If several sizes arrive together, only the last one matters.
         const size = resized((chunk as Buffer).toString().trimEnd().split('\n').at(-1) ?? '')
         if (size !== undefined) await this.inbox.put(size)
       }

@@ -13,10 +13,10 @@ const finFlag = 1
 const headBytes = 8
 const frameBytesMax = 4 << 20
 const partsMax = 1 << 16 // In which one frame comes.
-const dataBytes = 64 << 10 // Of a frame that we send.
+const dataBytes = 64 << 10 // Payload size of outgoing frames.
 const headerBytesMax = 8 << 10 // Compressed.
 const inflatedBytesMax = 64 << 10
-/** Of answers to frames, which a client does not read. */
+/** Limit on buffered replies to frames, for a client that does not read them. */
 const unreadBytesMax = 1 << 20
 const streamsMax = 1024
 const cancelled = 5 // RST_STREAM's CANCEL.

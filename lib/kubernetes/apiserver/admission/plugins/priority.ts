@@ -46,7 +46,7 @@ function* resolve(reader: CacheReader, pod: Pod, name: string): Flow<void> {
 /** Each is read once, not for each pod. */
 const readClass = oncePerEntry(entry => entry.object() as PriorityClass)
 
-/** Of several, which there may be for a moment, the one of the lowest value. */
+/** If there are briefly several defaults, the one with the lowest value wins. */
 function defaultClass(reader: CacheReader): Class | undefined {
   const marked = entriesOf(reader, priorityClassKind)
     .map(readClass)

@@ -8,7 +8,7 @@ export interface Check {
   readonly since?: number
   /** The minor version from which another has its place. */
   readonly until?: number
-  /** Of the rules of a lower level, those that it holds already. */
+  /** Checks of a lower level that this check already covers. */
   readonly replaces?: readonly string[]
   /** Undefined: the pod keeps it. `minor`: the version whose rules count. */
   readonly check: (pod: PodTemplateSpec, minor: number) => Fault | undefined

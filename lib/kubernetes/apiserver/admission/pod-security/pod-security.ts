@@ -75,7 +75,7 @@ function podOf(object: ApiObject): PodTemplateSpec | undefined {
   return template ?? spec?.template ?? spec?.jobTemplate?.spec?.template
 }
 
-/** Of what may change of a pod, only images count. */
+/** Images are the only mutable part of a pod that matters here. */
 function changesImages({ spec }: Pod, { spec: old }: Pod): boolean {
   const images = ({ containers, initContainers = [], ephemeralContainers = [] }: Pod['spec']): string =>
     JSON.stringify([containers, initContainers, ephemeralContainers].map(list => list.map(({ name, image }) => [name, image])))

@@ -16,7 +16,7 @@ export interface Policy {
   readonly enforce: Standard
   readonly audit: Standard
   readonly warn: Standard
-  /** Of the labels. Such a policy holds all the same, in its strictest sense. */
+  /** Errors in the labels. The policy still applies, in its strictest interpretation. */
   readonly faults: readonly FieldError[]
 }
 

@@ -106,7 +106,7 @@ export function judgementOf(body: unknown, version: string, uid: string, mutates
   }
 }
 
-/** Of a JSON Patch in base64. A text says why it is none. */
+/** Decodes a base64 JSON Patch. Returns an error message if it is invalid. */
 function operationsOf(patch: string): Json[] | string {
   try {
     const operations = parseJson(new TextDecoder().decode(decodeBase64(patch))) ?? []

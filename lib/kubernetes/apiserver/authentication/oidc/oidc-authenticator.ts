@@ -10,7 +10,7 @@ import { type Holder, holderFor, jwtPartOf, type TokenAuthenticator } from '../t
 import { type Claims, userOfClaims } from './claims.js'
 import { Issuer } from './issuer.js'
 
-const leewaySeconds = 60 // Of a token that is not good yet, as upstream's library has it.
+const leewaySeconds = 60 // Allowed clock skew for a token that is not valid yet, as in upstream's library.
 const tokenLengthMax = 65_536
 
 export const oidcAuthenticator = (ctx: ServerContext, { authentication }: AuthenticatorSettings): OidcAuthenticator | undefined =>

@@ -21,7 +21,7 @@ export const issuerDefault = `https://kubernetes.default.svc.${clusterDomain}`
 /** What pods ask for unless told otherwise. As upstream, such a token of a pod's lasts a year, for clients that never read it again. */
 export const mountedSeconds = 3607
 const tokenLengthMax = 16_384
-/** Of clocks, and of what is being deleted. */
+/** Tolerance for clock skew, and grace period for objects that are being deleted. */
 const leewaySeconds = 60
 const form = /^[\w-]+\.[\w-]+\.[\w-]+$/
 

@@ -98,7 +98,7 @@ const naming: Readonly<Record<string, Related>> = {
   secretRef: 'secrets',
   secretKeyRef: 'secrets',
   nodePublishSecretRef: 'secrets',
-  secret: 'secrets', // Of a projected volume.
+  secret: 'secrets', // In a projected volume.
   imagePullSecrets: 'secrets',
   configMapRef: 'configmaps',
   configMapKeyRef: 'configmaps',

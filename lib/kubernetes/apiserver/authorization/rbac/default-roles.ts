@@ -231,7 +231,7 @@ export const clusterRoleRows: RoleRows = {
 
 const electing = ['leases', 'leasecandidates'].map(resource => rule('read create update', 'coordination.k8s.io', resource))
 
-/** Of a namespace: `kube-system/token-cleaner`. */
+/** Namespaced roles, keyed like `kube-system/token-cleaner`. */
 export const roleRows: RoleRows = {
   'kube-system/extension-apiserver-authentication-reader': [rule('read', 'core', 'configmaps', 'extension-apiserver-authentication')],
   'kube-system/system:controller:bootstrap-signer': [rule('read', 'core', 'secrets')],

@@ -8,7 +8,7 @@ type ReadonlyRule = { readonly [Name in keyof PolicyRule]: readonly string[] }
 const none: readonly string[] = []
 const has = (list: readonly string[], one: string): boolean => list.includes('*') || list.includes(one)
 
-/** Of the rules that name the resource of the request, or all. */
+/** Expects a rule that already matches the request's resource, by name or by wildcard. */
 export function allowsObject(
   { verbs = none, apiGroups = none, resourceNames = none }: ReadonlyRule,
   { verb, group, name }: Attributes
@@ -49,7 +49,7 @@ function broken({ verbs = [], apiGroups = [], resources = [], resourceNames = []
   return parts
 }
 
-/** Of a rule with one of each. */
+/** The second rule must have at most one value in each list. */
 function covers(rule: PolicyRule, { verbs, apiGroups, resources, resourceNames, nonResourceURLs }: PolicyRule): boolean {
   if (!has(rule.verbs ?? none, verbs?.[0] ?? '')) return false
   const [url] = nonResourceURLs ?? none

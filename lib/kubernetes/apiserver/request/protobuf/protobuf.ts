@@ -44,7 +44,7 @@ export interface ListHead extends Named {
 
 type JsonObject = Readonly<Record<string, unknown>>
 
-/** Of a list, joined at once; it is only copied. */
+/** How much of a list is joined at once. Joining only copies bytes. */
 const pieceBytesMax = 4 << 20
 
 export class ProtobufForm {
@@ -93,7 +93,7 @@ export class ProtobufForm {
     return this.#written(0, () => writeMessage(this.#writer, message, object as JsonObject))
   }
 
-  /** Of a stored object that is shown as it is; kept for who asks next. */
+  /** Encodes a stored object that is returned unchanged, and caches the result. */
   bodyOf(entry: Entry): Uint8Array {
     return this.#kept.get(entry) ?? this.#kept.keep(entry, this.body(entry.object()))
   }

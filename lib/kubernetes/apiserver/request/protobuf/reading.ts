@@ -129,7 +129,7 @@ export function readText(reader: Reader): string {
   }
 }
 
-/** Of a message whose first field is a string, or a list of strings. */
+/** Reads a message whose first field is a string or a list of strings. */
 function readTexts(reader: Reader): string[] {
   const texts: string[] = []
   eachField(reader, reader.delimited(), (number, wire) => {

@@ -138,7 +138,7 @@ function msOf(text: string): number | undefined {
   return ms
 }
 
-/** Of a schema of a custom kind: a schema, or a boolean (B), schemas (A), names of fields (P). */
+/** Writes a union in a CRD schema: a schema, or else a boolean (B), a list of schemas (A) or a list of field names (P). */
 function writeEither(writer: Writer, type: string, message: Message, value: unknown): void {
   const schema = (number: number, one: unknown): void => {
     const before = writer.length

@@ -153,10 +153,10 @@ function maskedBy(name: string, earlier: ReadonlyMap<string, unknown>): string |
   return masks === undefined ? undefined : `is masked by ${JSON.stringify(masks)}, which stands before it`
 }
 
-/** Of resources that no entry names. */
+/** Used for resources that the configuration does not name. */
 export const unencrypted: readonly Provider[] = [{ prefix: '' }]
 
-/** Of a resource, those of its own, of its group, or of all. The first one writes. */
+/** Returns the providers configured for the resource, or else for its group, or else for everything. The first one encrypts writes. */
 export function providersFor(all: EncryptedResources, group: string, resource: string): readonly Provider[] {
   const of = (name: string): readonly Provider[] | undefined => all.find(one => one.name === name)?.providers
   return of(group === '' ? resource : `${resource}.${group}`) ?? of(`*.${group}`) ?? of('*.*') ?? unencrypted

@@ -58,5 +58,4 @@ export class EntryIndex {
   }
 }
 
-/** Of the first whose key is not before that one. */
 const placeOf = (entries: readonly Entry[], key: string): number => firstPlace(entries.length, at => (entries[at] as Entry).key >= key)

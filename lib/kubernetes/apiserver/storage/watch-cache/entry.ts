@@ -38,7 +38,7 @@ const plainFields = new Map(
   ['metadata.name', 'metadata.namespace', 'metadata.uid', 'spec.nodeName', 'status.phase'].map(name => [name, name.split('.')])
 )
 const ties = ['ownerReferences', 'finalizers', 'deletionTimestamp']
-/** Of one kind, so many different sets of labels are remembered by their text. */
+/** How many distinct label sets are cached per kind, keyed by their text. */
 const labelSetsMax = 256
 const labelsLengthMax = 1024
 /** A scan takes so much less than a parse. */
@@ -169,7 +169,7 @@ export class Entry implements Selectable {
     this.was = was
   }
 
-  /** Of a large object they are made anew each time: 2 ms a megabyte. */
+  /** A large object is unpacked on every access, at 2 ms per megabyte. */
   get bytes(): Uint8Array {
     return this.#isPacked ? this.#format.spliced(unpacked(this.#kept), this.revision) : this.#kept
   }
@@ -202,7 +202,6 @@ export class Entry implements Selectable {
     return this
   }
 
-  /** Of the object; the last part of its key. */
   get name(): string {
     return this.key.slice(this.key.lastIndexOf('/') + 1)
   }

@@ -53,7 +53,7 @@ export class Feed {
   #fresh: Later<Reached>[] = []
   #asking = false
   #waiting: { readonly revision: number; readonly later: Later<Reached>; readonly untilMs: number }[] = []
-  #knownRevision = 0 // Of the store, as far as it told.
+  #knownRevision = 0 // The latest revision that the store has reported.
   /** As of which revision the cache must be before anybody is answered. */
   #readyRevision = Number.POSITIVE_INFINITY
   #isOutdated = false

@@ -24,7 +24,7 @@ export const historyBytesMax = 64 * 1024 * 1024
 const allHistoryBytesMax = 2 * historyBytesMax
 /** The histories are added up whenever this much has been written. */
 const historyCheckBytes = 1 << 20
-/** Of one cacher. The one that was not used for longest makes room. */
+/** Per cacher. The least recently used index is evicted. */
 const indexesMax = 16
 const rangesPrefix = `${registryRoot}ranges/`
 

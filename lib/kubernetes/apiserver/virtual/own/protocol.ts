@@ -26,7 +26,7 @@ export interface OwnChange {
 
 export interface OwnAnswer {
   readonly revision: number
-  /** Of a write: the one object. */
+  /** A write returns exactly one object. */
   readonly items?: readonly OwnObject[]
   readonly changes?: readonly OwnChange[]
   readonly refusal?: OwnRefusal
@@ -35,6 +35,6 @@ export interface OwnAnswer {
 export interface OwnRefusal {
   readonly reason: 'NotFound' | 'AlreadyExists' | 'Conflict' | 'Invalid' | 'Expired'
   readonly message?: string
-  /** Of `Invalid`: leads to the field, from the object on. */
+  /** For `Invalid`: the path from the object to the field. */
   readonly path?: readonly (string | number)[]
 }

@@ -14,7 +14,7 @@ import { tableOf } from './columns.js'
 import type { OwnChange, OwnObject } from './protocol.js'
 
 const lookEveryMs = 250
-/** Of one apiserver. Each costs the main thread four requests a second. */
+/** Per API server. Each watch costs the main thread four requests a second. */
 const watchesMax = 64
 const encoder = new TextEncoder()
 const endsState = { 'k8s.io/initial-events-end': 'true' }

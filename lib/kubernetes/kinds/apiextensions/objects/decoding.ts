@@ -78,7 +78,7 @@ class Pruning {
     this.#steps.pop()
   }
 
-  /** Of an object within the object. */
+  /** Checks the apiVersion, kind and metadata of an embedded object. */
   #header(fields: Fields): void {
     for (const name of ['apiVersion', 'kind']) {
       if (fields[name] !== undefined && typeof fields[name] !== 'string') this.#refuse(name, fields[name], 'must be a string')

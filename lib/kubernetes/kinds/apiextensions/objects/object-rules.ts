@@ -94,7 +94,7 @@ export class ObjectRules {
     return this.#withRules(faults, object, old)
   }
 
-  /** Of an object that was found right. */
+  /** Returns the warnings for an object that passed validation. */
   warnings(object: ApiObject): readonly string[] {
     return this.#tolerated.get(object) ?? none
   }

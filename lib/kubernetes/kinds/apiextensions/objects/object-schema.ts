@@ -20,7 +20,7 @@ export interface ObjectSchema extends Schema {
   readonly hasIdentities?: true
   /** There is an embedded object in it. */
   readonly hasEmbedded?: true
-  /** Of a whole object, or one within it: what the definition demands of names. The rest of the metadata is as every object's. */
+  /** For a root or embedded object: the CRD's constraints on names. The rest of the metadata follows the standard schema. */
   readonly ofMetadata?: ObjectSchema
   /** What a value must be beyond its type, and beyond what its parts must be. */
   readonly rules?: ValueRules
@@ -69,7 +69,7 @@ const header = { apiVersion: text, kind: text, metadata: objectMeta }
 /** `additionalProperties: true` */
 const anything: ObjectSchema = { nullable: true }
 
-/** Of a whole object: its header is as every object's, whatever the definition says of it. */
+/** Builds the root schema. apiVersion, kind and metadata are standard, whatever the CRD says about them. */
 export function objectSchemaOf(schema: JsonSchema | undefined): ObjectSchema {
   const root = schemaOf(schema ?? { type: 'object', 'x-kubernetes-preserve-unknown-fields': true })
   return {

@@ -1,7 +1,7 @@
-// Value validation: whether a value is what its schema demands, in upstream's words (kube-openapi, pkg/validation/validate).
+// Validates a value against its schema, with upstream's messages (kube-openapi, pkg/validation/validate).
 //
-// Of several alternatives none of which holds, the faults of that which holds most are told, so what holds is counted as upstream counts it.
-// What was wrong before and has not changed is no fault of an update (apiextensions-apiserver, pkg/apiserver/validation/ratcheting.go).
+// If no alternative matches, the errors of the closest one are reported, so matches are counted as upstream counts them. An update may keep
+// an invalid value that it does not change (apiextensions-apiserver, pkg/apiserver/validation/ratcheting.go).
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import type { Gates } from '../../../gates/index.js'
@@ -267,7 +267,7 @@ interface Attempt {
 
 const keysOf = (item: Readonly<Record<string, unknown>>, keys: readonly string[]): string => writeJson(keys.map(key => getOwn(item, key)))
 
-/** Of several with the same keys, the first. */
+/** If several items have the same keys, the first one wins. */
 function byKeys(list: readonly unknown[], keys: readonly string[]): ReadonlyMap<string, unknown> {
   const found = new Map<string, unknown>()
   for (const item of list.filter(isMap).reverse()) found.set(keysOf(item, keys), item)

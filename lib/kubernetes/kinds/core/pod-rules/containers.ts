@@ -141,7 +141,7 @@ function checkEphemeral(faults: Faults, container: EphemeralContainer, others: R
   })
 }
 
-/** Of pods alone: a template may have ` ` in place of an image that somebody fills in later. */
+/** Applies only to pods. A template may have ` ` as a placeholder for an image that is filled in later. */
 export function checkImageText(faults: Faults, { image = '' }: Container): void {
   if (image !== image.trim()) faults.invalid('image', image, 'must not have leading or trailing whitespace')
 }

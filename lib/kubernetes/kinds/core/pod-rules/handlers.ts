@@ -24,7 +24,7 @@ function checkLifecycle(faults: Faults, lifecycle: Lifecycle, { terminationGrace
 }
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1)
-/** Of Linux. */
+/** Linux signal names. */
 const stopSignals: readonly string[] = [
   ...['ABRT', 'ALRM', 'BUS', 'CHLD', 'CLD', 'CONT', 'FPE', 'HUP', 'ILL', 'INT', 'IO', 'IOT', 'KILL', 'PIPE', 'POLL', 'PROF', 'PWR', 'QUIT'],
   ...['SEGV', 'STKFLT', 'STOP', 'SYS', 'TERM', 'TRAP', 'TSTP', 'TTIN', 'TTOU', 'URG', 'USR1', 'USR2', 'VTALRM', 'WINCH', 'XCPU', 'XFSZ'],

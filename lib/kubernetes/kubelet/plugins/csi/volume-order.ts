@@ -15,7 +15,7 @@ export interface WantedVolume {
 export interface VolumeOrder {
   readonly driver: string
   readonly handle: string
-  readonly name: string // Of the PersistentVolume, or of the pod's volume.
+  readonly name: string // The name of the PersistentVolume or of the pod's volume.
   readonly isPersistent: boolean
   readonly isReadOnly: boolean
   readonly isBlock: boolean // A device, not a directory.

@@ -195,7 +195,7 @@ export class DevicePlugins implements PluginHandler {
     this.#isBusy = true
     try {
       const { initContainers = [], containers } = pod.spec
-      const reusable = new Map<string, readonly string[]>() // Of init containers that are over by then.
+      const reusable = new Map<string, readonly string[]>() // Devices of init containers that will have exited.
       for (const container of [...initContainers, ...containers]) {
         const isOver = initContainers.includes(container) && container.restartPolicy !== 'Always'
         for (const [resource, count] of this.#pool.wanted(container)) {

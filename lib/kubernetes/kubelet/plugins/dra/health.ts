@@ -29,7 +29,7 @@ const healths = ['Unknown', 'Healthy', 'Unhealthy']
 const defaultTimeoutSeconds = 30
 const retryMs = 5_000
 const expiryLookMs = 1_000
-const devicesMax = 10_000 // Of one driver.
+const devicesMax = 10_000 // Per driver.
 const messageBytesMax = 1024
 
 export class DriverHealth {

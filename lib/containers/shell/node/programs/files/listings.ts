@@ -186,7 +186,7 @@ const du: Program = async (process, args) => {
   const unit = options.last('k', 'm', 'h', 'b') ?? 'k'
   const tell = (bytes: number, path: string): Promise<void> =>
     process.print(`${unit === 'h' ? sizeText(bytes) : Math.ceil(bytes / ({ k: 1024, m: 2 ** 20 }[unit] ?? 1))}\t${path}\n`)
-  const sums = [0] // Of all, and of each directory that is being walked.
+  const sums = [0] // The grand total, then one for each directory being walked.
   const seen = new Set<unknown>()
   const after = async ({ path, stat, depth }: Entry): Promise<void> => {
     const own = stat.links > 1 && seen.has(stat.identity) ? 0 : options.has('b', 'apparent-size') ? stat.size : takenBytes(stat)

@@ -28,7 +28,7 @@ function mkfs(process: Process, type: string, options: Options): Report {
 interface Loop {
   readonly device: string
   readonly node: FileNode
-  readonly path: string // Of its file.
+  readonly path: string // The backing file.
 }
 
 /** `losetup [-a]`, `losetup -f [--show] [FILE]`, `losetup DEVICE FILE`, `losetup -d|-c DEVICE…` */

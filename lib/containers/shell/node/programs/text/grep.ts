@@ -65,7 +65,7 @@ interface Finder {
 
 function finderOf(source: string, options: Options): Finder {
   const syntax = syntaxes[options.last('E', 'F', 'G', 'P') ?? 'G'] ?? 'basic'
-  // Of Perl's additions, scripts use these two to cut off what stands before the value.
+  // Lookbehind and \K are the two Perl extensions that scripts use to drop the text before a value.
   const [, behind, kept = '', rest = ''] = (syntax === 'perl' && /^(?:\(\?<=([^()]*)\)|([^()]*)\\K)(.*)$/s.exec(source)) || []
   const lead = behind ?? kept
   const regex = new Regex(lead === '' ? source : `(${lead})${rest}`, syntax, options.has('i'), inner =>
