@@ -3,13 +3,13 @@ import type { ShellFiles } from '../shell/index.js'
 import type { Image } from './program.js'
 import { shellProgram } from './shells.js'
 
-/** An image that is a user's own: a JS module, a folder, or a program of the host. */
+/** A user-supplied image: a JS module, a folder or a program on the host. */
 export interface ModuleImage {
   readonly name: string // As pods name it; its tag, if it has one, is part of it.
   readonly url: string // What `import()` takes; of a folder it ends in `/`.
-  /** What was in the folder at the start of the cluster, by absolute path. */
+  /** The folder's contents when the cluster started, by absolute path. */
   readonly files?: ShellFiles
-  /** Then `url` is empty. */
+  /** If this is set, `url` is empty. */
   readonly program?: ProgramImage
 }
 

@@ -8,11 +8,11 @@ import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
 export interface ProgramImage {
   readonly command: readonly string[] // As it was typed; never empty.
   readonly cwd: string // Absolute.
-  /** As a Dockerfile's ENV. It has the PATH of whoever added the image. */
+  /** Like a Dockerfile's ENV. It includes the PATH of the user who added the image. */
   readonly env: Readonly<Record<string, string>>
-  /** A pod's `args` are appended, whatever the command is. */
+  /** Appends a pod's `args` to the command, whatever the command is. */
   readonly allowArgs: boolean
-  /** Whoever may create a pod or exec into one may run anything on the host. */
+  /** Lets anybody who can create a pod, or exec into one, run any command on the host. */
   readonly trustPods: boolean
 }
 

@@ -65,7 +65,7 @@ export interface ShellProtocol {
   knows(command: { readonly name: string }): boolean
 }
 
-/** Absolute path (in a volume: relative to its root) -> content. With a slash at its end it is a directory. */
+/** File contents by absolute path, or in a volume by relative path. A path that ends in a slash is a directory. */
 export type ShellFiles = Readonly<Record<string, Uint8Array | string>>
 
 export type ShellEntry = (

@@ -9,7 +9,7 @@ export interface CipherProtocol {
   unseal(order: SealOrder): readonly (Uint8Array | string)[]
 }
 
-/** `seedgcm`: as `aesgcm`, with a key for each piece that is made of the secret and of chance: kms v2 has it so. */
+/** `seedgcm` is `aesgcm` with a separate key for each value, derived from the secret and random bytes, as in KMS v2. */
 export type Cipher = 'aescbc' | 'aesgcm' | 'secretbox' | 'seedgcm'
 
 export interface SealOrder {

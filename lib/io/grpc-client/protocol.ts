@@ -30,7 +30,7 @@ export type GrpcConnectionState = 'idle' | 'connecting' | 'ready' | 'failing'
 export interface GrpcConnectOptions {
   /** `http://host:port` or `https://host:port`. */
   readonly endpoints: readonly string[]
-  /** For https. Absent parts: the system's authorities; no certificate of our own. */
+  /** For https. By default, the system's CAs are trusted and no client certificate is sent. */
   readonly tls?: { readonly caPem?: string; readonly certPem?: string; readonly keyPem?: string }
   /** Sent with every call, such as a token. */
   readonly metadata?: Readonly<Record<string, string>>

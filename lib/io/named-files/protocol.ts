@@ -17,11 +17,11 @@ export interface NamedFilesProtocol {
 
 export interface LogRotation {
   readonly bytesMax: number
-  /** Files set aside; 0: however many. */
+  /** How many rotated files to keep. 0 means no limit. */
   readonly backupsMax: number
-  /** How long they are kept; 0: for ever. */
+  /** How long to keep rotated files. 0 means forever. */
   readonly ageMsMax: number
-  /** Files set aside are compressed by gzip, a moment later. */
+  /** Compresses rotated files with gzip shortly after rotation. */
   readonly isCompressed?: boolean
 }
 

@@ -60,14 +60,14 @@ export class AddressTable {
     this.#words = new Int32Array(shared)
   }
 
-  /** This system has one loopback address (macOS): all others of the cluster are names for ports of that one. */
+  /** For systems with a single loopback address (macOS): maps all other cluster addresses to ports of that address. */
   confine(): void {
     Atomics.store(this.#words, confinedAt, 1)
   }
 
   /**
-   * Every range that is placed can be bound, and no program of the host competes for its ports. Real pods listen there too, whom this table does
-   * not know and who do not know it.
+   * Declares that every placed range can be bound and that no host program competes for its ports. Real pods listen there too, but they are
+   * not in this table and do not use it.
    */
   route(): void {
     Atomics.store(this.#words, routedAt, 1)
@@ -77,7 +77,7 @@ export class AddressTable {
     return Atomics.load(this.#words, routedAt) === 1
   }
 
-  /** Whether the machine has the addresses that are names for loopback ones, so that they can be dialled from. */
+  /** Whether the aliases of the loopback addresses exist on this machine, so that connections can originate from them. */
   get isExposed(): boolean {
     return Atomics.load(this.#words, exposedAt) === 1
   }
@@ -91,17 +91,17 @@ export class AddressTable {
     return Atomics.load(this.#words, guestRangeAt) !== 0
   }
 
-  /** Whether a client of that name is on another machine. */
+  /** Whether the client with this name is on another machine. */
   isGuest(name: string): boolean {
     return this.hasGuests && !isLoopback(name) && !this.isPlaced(name)
   }
 
-  /** Grows with every note. */
+  /** A counter that increases with every call of `note`. */
   get changes(): number {
     return Atomics.load(this.#words, changesAt)
   }
 
-  /** The loopback address that stands for a guest, until so many others have come that one of them takes it over. */
+  /** Returns a loopback address that represents a guest. It is reassigned once enough other guests have arrived. */
   lend(address: string): string | undefined {
     const ip = parseIp(address)
     if (!this.hasGuests || ip === undefined || !isFour(ip) || ip[3] === 0) return undefined
@@ -116,7 +116,7 @@ export class AddressTable {
     return lent(home)
   }
 
-  /** The ranges of 127.0.0.0/8 that are placed. */
+  /** The placed ranges within 127.0.0.0/8. */
   loopbackRanges(): readonly string[] {
     const ranges: string[] = []
     for (let at = rangesAt; at < this.#rangesEnd(); at += rangeWords) {
@@ -126,39 +126,39 @@ export class AddressTable {
     return ranges
   }
 
-  /** The address on which that one is served, unless the table says otherwise. */
+  /** The address on which this address is served, unless the table overrides it. */
   standIn(address: string): string {
     const twin = this.twinOf(address)
     return Atomics.load(this.#words, confinedAt) === 1 && isLoopback(twin) ? loopback : twin
   }
 
-  /** The port really bound for that listener, as last noted. */
+  /** The port that is actually bound for this listener, as last recorded. */
   boundAt(transport: Transport, address: string, port: number): number | undefined {
     return this.placeOf(transport, address, port)?.port
   }
 
-  /** Where that listener really is, as last noted. */
+  /** The listener's actual address and port, as last recorded. */
   placeOf(transport: Transport, address: string, port: number): SocketAddress | undefined {
     const state = this.#stateOf(transport, address, port)
     const bound = state & portMask
     return bound === 0 ? undefined : { address: (state & elsewhere) === 0 ? this.twinOf(address) : loopback, port: bound }
   }
 
-  /** Where whoever dials that address comes: it, or another of who has it, was noted. */
+  /** Where a connection to this address goes, if the address or another address of the same owner was recorded. */
   wayTo(transport: Transport, address: string, port: number): SocketAddress | undefined {
     const own = this.placeOf(transport, address, port)
     if (own !== undefined || (!address.includes(':') && Atomics.load(this.#words, namedAt) === 0)) return own
     return this.placeOf(transport, this.twinOf(address), port) ?? this.placeOf(transport, this.nameOf(address), port)
   }
 
-  /** Where somebody listens on that address, as it was asked for. */
+  /** The ports with a listener on this address, as they were requested. */
   portsOf(address: string): readonly { readonly transport: Transport; readonly port: number }[] {
     const first = parseIp(address)
     const found = first === undefined ? [] : this.listenersIn({ first, bits: 128 })
     return found.map(({ transport, port }) => ({ transport, port })).sort((a, b) => a.port - b.port)
   }
 
-  /** All listeners in that range, as they were asked for. */
+  /** All listeners in this range, with the addresses that they requested. */
   listenersIn(range: IpRange): readonly Listener[] {
     const found: Listener[] = []
     for (let at = 0; at < rangesAt; at += listenerWords) {
@@ -170,14 +170,14 @@ export class AddressTable {
     return found
   }
 
-  /** Whether it was noted that nobody is to be reached there. */
+  /** Whether connections to this address are recorded as refused. */
   isRefused(transport: Transport, address: string, port: number): boolean {
     return (this.#stateOf(transport, address, port) & refusing) !== 0
   }
 
   /**
-   * Notes the port really bound, and `on` which address; 'refused': dials are refused, wherever they would lead; null: the listener is
-   * closed. False: there is no room, or it is no address.
+   * Records the port that is actually bound, and `on` which address. 'refused' makes connections fail wherever they would lead, and null
+   * means that the listener is closed. Returns false if the table is full or the address is invalid.
    */
   note(transport: Transport, address: string, port: number, bound: number | 'refused' | null, on = this.standIn(address)): boolean {
     const key = keyOf(transport, address, port)
@@ -206,7 +206,7 @@ export class AddressTable {
     return false
   }
 
-  /** Who places a range again changes where it is. False: it is no range, or the table is full. */
+  /** Placing a range again moves it. Returns false if the range is invalid or the table is full. */
   place({ range, machine = '', twin, isFirst = false, isForGuests = false }: RangePlace): boolean {
     const parsed = parseIpRange(range)
     const name = new TextEncoder().encode(machine)
@@ -225,7 +225,7 @@ export class AddressTable {
     return true
   }
 
-  /** Whether all there is at that address is the cluster's. */
+  /** Whether this address belongs entirely to the cluster. */
   isPlaced(address: string): boolean {
     return this.#nearest(address) !== undefined
   }
@@ -237,7 +237,7 @@ export class AddressTable {
     return new TextDecoder().decode(new Uint8Array(this.#words.buffer, (at + 8) * 4, length).slice())
   }
 
-  /** The address by which the cluster knows who has that one; most are their own. */
+  /** The address by which the cluster knows this address's owner. Usually it is the same address. */
   nameOf(address: string): string {
     const twin = this.twinOf(address)
     const ip = Atomics.load(this.#words, namedAt) === 0 ? undefined : parseIp(twin)
@@ -253,7 +253,7 @@ export class AddressTable {
     return twin
   }
 
-  /** The address that leads to the same place, and is served; most are their own. */
+  /** The equivalent address that is actually served. Usually it is the same address. */
   twinOf(address: string): string {
     if (!address.includes(':') && !this.hasGuests) return address
     const at = this.#nearest(address)

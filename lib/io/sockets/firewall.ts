@@ -6,22 +6,22 @@
 import { isFour, isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import type { SocketAddress, Transport } from './protocol.js'
 
-/** The fields keep the names with which `Runtime.fence` was released. */
+/** The field names are part of the released `Runtime.fence` API. */
 export interface Firewall {
   readonly gates: readonly FirewallRule[]
-  /** Who is isolated, by address. */
+  /** The isolated pods, by address. */
   readonly pods: Readonly<Record<string, Isolation>>
-  /** Where services lead, by `TCP 127.9.0.10:80`: whoever may reach none of these may not begin. */
+  /** Service endpoints, keyed like `TCP 127.9.0.10:80`. A client that may reach none of them cannot connect. */
   readonly services: Readonly<Record<string, readonly SocketAddress[]>>
 }
 
-/** The rules that allow a connection, by their index in `Firewall.gates`. Absent: nobody is kept out that way. */
+/** The rules that allow a connection, as indexes into `Firewall.gates`. If a direction is absent, it is unrestricted. */
 export interface Isolation {
   readonly into?: readonly number[]
   readonly out?: readonly number[]
 }
 
-/** Allows these peers at these ports. A list that is absent allows all. */
+/** Allows these peers on these ports. An absent list allows all. */
 export interface FirewallRule {
   readonly peers?: readonly string[] // Addresses.
   readonly blocks?: readonly AddressBlock[]

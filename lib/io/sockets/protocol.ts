@@ -34,22 +34,22 @@ export interface Listener extends SocketAddress {
   readonly transport: Transport
 }
 
-/** One that is not where it was asked for, such as that of an external IP. */
+/** A listener that is not at the address it requested, such as one for an external IP. */
 export interface MovedListener {
   readonly listener: Listener
   readonly at: SocketAddress
 }
 
 export interface RangePlace {
-  /** One address, or a range as `127.9.2.0/24`. */
+  /** One address, or a range such as `127.9.2.0/24`. */
   readonly range: string
-  /** Absent: on none, such as those of services. */
+  /** Absent if the range is on no machine, like the Service range. */
   readonly machine?: string
-  /** An IPv4 range of as many addresses, one for one, where who has an address of `range` is served. */
+  /** An IPv4 range of the same size on which the addresses of `range` are served, one for one. */
   readonly twin?: string
-  /** The cluster knows who is there by the address in `range`, not by its twin. */
+  /** The cluster identifies the owner by its address in `range`, not by the one in `twin`. */
   readonly isFirst?: boolean
-  /** A loopback /16 whose addresses are lent to clients of other machines. With it, other machines are part of the cluster. */
+  /** A loopback /16 whose addresses are lent to clients on other machines. Setting it makes other machines part of the cluster. */
   readonly isForGuests?: boolean
 }
 
@@ -154,13 +154,13 @@ export interface FetchRequest extends Destination {
 }
 
 export interface Trust {
-  /** The name or address that its certificate must be for. */
+  /** The name or address that the server's certificate must be valid for. */
   readonly serverName: string
-  /** Who signed the certificate, or the certificate itself. Empty: those whom the system trusts. Absent: nobody has to, and any name will do. */
+  /** The CA, or the certificate itself. If empty, the system's CAs are used. If absent, neither signer nor name is verified. */
   readonly caPem?: string
-  /** With `caPem`: the common name of its certificate must also be one of these. */
+  /** With `caPem`: the certificate's common name must also be one of these. */
   readonly commonNames?: readonly string[]
-  /** What to show if a certificate is asked for. */
+  /** The client certificate to present if the server asks for one. */
   readonly client?: { readonly certPem: string; readonly keyPem: string }
 }
 

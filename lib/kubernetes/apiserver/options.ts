@@ -51,18 +51,18 @@ export interface ServerOptions {
   readonly allowsAll?: boolean | undefined
 }
 
-/** What operators set up by flags of kube-apiserver and the files that these name. All of it is off by default. */
+/** Settings from kube-apiserver's flags and the files that they name. All are off by default. */
 export interface ApiserverSettings extends AuthenticatorSettings {
   /** The flags as they were given, for /flagz. */
   readonly flags?: Readonly<Record<string, string>>
-  /** Which requests are written down, and where. */
+  /** Which requests are logged, and where. */
   readonly audit?: AuditSettings
   /** Which objects are stored encrypted. */
   readonly encryption?: EncryptionSettings
-  /** Who says what somebody may do, in this order. Absent: nodes by their pods, and roles. */
+  /** The authorizers, in order. Default: Node and RBAC. */
   readonly authorizers?: readonly AuthorizerSettings[]
   /** The Lease by which schedulers elect their leader, if their configuration names one. */
   readonly schedulerLease?: string
-  /** No controller and no node runs beside it, and it does nothing in their place: it is what kube-apiserver is alone. */
+  /** Runs as a standalone kube-apiserver, with no controllers or nodes and nothing that stands in for them. */
   readonly isPlain?: boolean
 }

@@ -2,11 +2,11 @@
 
 import { isMap } from '../object/index.js'
 
-/** What a command in a pod answers instead of running. Without any field: every command succeeds and prints nothing. */
+/** A canned result that a command in a pod returns instead of running. With no fields, every command succeeds and prints nothing. */
 export interface ExecAnswer {
-  /** Text that the command line contains, with a space between its words. Absent: every command. */
+  /** Matches command lines that contain this text, with arguments joined by spaces. Default: every command. */
   readonly command?: string
-  /** Absent: every container. */
+  /** Default: every container. */
   readonly container?: string
   readonly stdout?: string
   readonly stderr?: string

@@ -4,7 +4,7 @@
 
 import { defaultVersion, type KubernetesVersion } from './versions.js'
 
-/** `{ ImageVolume: true }` */
+/** Feature gate settings, such as `{ ImageVolume: true }`. */
 export type Switches = Readonly<Record<string, boolean>>
 
 export interface GateChoice {

@@ -176,7 +176,7 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   WorkloadWithJob: { fields: ['batch.v1.JobSpec.scheduling'] }
 }
 
-/** What a cluster has or lacks. A version stands for itself and all later ones: rows of tables name it, but behaviour does not. */
+/** A feature that a cluster may have. A version means that version or later. Only tables name versions, and other code names features. */
 export type Feature = GateName | keyof typeof changes | KubernetesVersion
 
 /** The features that a cluster has. */

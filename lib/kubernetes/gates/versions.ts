@@ -1,6 +1,6 @@
 // Versions: the releases of Kubernetes that a cluster can be. docs/contributing/releases.md says how to add one.
 
-/** Oldest first. */
+/** The supported versions, oldest first. */
 export const kubernetesVersions = ['1.34', '1.35', '1.36', '1.37'] as const
 
 export type KubernetesVersion = (typeof kubernetesVersions)[number]

@@ -11,7 +11,7 @@ export const negativeFault = 'must be greater than or equal to 0'
 
 export class Faults extends Walk {
   readonly errors: FieldError[] = []
-  /** Rules may depend on them. */
+  /** Validation rules may depend on these feature gates. */
   readonly gates: Gates
   #firsts: Map<readonly unknown[], ReadonlyMap<unknown, number>> | undefined
 
@@ -24,7 +24,7 @@ export class Faults extends Walk {
     return field.isOverfull(this.errors)
   }
 
-  /** Whether an earlier item is the same, or has the same key. A list is looked through once, however long it is. */
+  /** Whether an earlier item is equal or has the same key. Each list is scanned only once. */
   isRepeated<T>(items: readonly T[], index: number, keyOf: (item: T) => unknown = item => item): boolean {
     if (index === 0) return false
     this.#firsts ??= new Map()
@@ -45,7 +45,7 @@ export class Faults extends Walk {
     field.addFault(this.errors, () => field.invalid(this.path(name), value, detail))
   }
 
-  /** Invalid, where upstream does not show the value. */
+  /** Reports an invalid field where upstream does not show the value. */
   wrong(name: string, detail: string): void {
     field.addFault(this.errors, () => ({ reason: 'FieldValueInvalid', field: this.path(name), message: `Invalid value: ${detail}` }))
   }
@@ -70,7 +70,7 @@ export class Faults extends Walk {
     field.addFault(this.errors, () => field.tooMany(this.path(name), count, max))
   }
 
-  /** What is not there or empty is required. */
+  /** Reports a missing or empty value as required. */
   needs(name: string, value: string | undefined): void {
     if (value === undefined || value === '') this.required(name)
   }
@@ -79,24 +79,24 @@ export class Faults extends Walk {
     for (const fault of check(value)) this.invalid(name, value, fault)
   }
 
-  /** The same, if there is a value. */
+  /** Like `match`, but only if there is a value. */
   matchGiven(name: string, value: string | undefined, check: NameCheck): void {
     if (value !== undefined && value !== '') this.match(name, value, check)
   }
 
-  /** Required, and must match. */
+  /** The value is required and must match. */
   matchNeeded(name: string, value: string | undefined, check: NameCheck): void {
     if (value === undefined || value === '') this.required(name)
     else this.match(name, value, check)
   }
 
-  /** Required, and one of those. */
+  /** The value is required and must be supported. */
   oneOf(name: string, value: string | undefined, supported: readonly string[]): void {
     if (value === undefined || value === '') this.required(name)
     else if (!supported.includes(value)) this.notSupported(name, value, supported)
   }
 
-  /** One of those, if there is a value: '' is one, too, and only absent is none. */
+  /** The value must be supported if it is present. '' counts as present. */
   oneOfGiven(name: string, value: string | undefined, supported: readonly string[]): void {
     if (value !== undefined && !supported.includes(value)) this.notSupported(name, value, supported)
   }
@@ -112,7 +112,7 @@ export class Faults extends Walk {
     }
   }
 
-  /** They are not those that the selector of the same object asks for. */
+  /** Reports labels that do not match the object's own selector. */
   mislabelled(name: string, labels: Readonly<Record<string, string>> | undefined): void {
     this.invalid(name, labels === undefined ? null : inOrder(labels), '`selector` does not match template `labels`')
   }

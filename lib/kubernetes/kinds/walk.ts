@@ -20,12 +20,12 @@ export class Walk {
     this.#steps.pop()
   }
 
-  /** It has found more than anybody is told: the rest of a list is passed over. */
+  /** Whether more has been found than will be reported, so that the rest of a list can be skipped. */
   protected isDone(): boolean {
     return false
   }
 
-  /** Visits every element of a list at its place. */
+  /** Visits every element of a list, tracking its path. */
   each<T, C = undefined>(name: string, items: readonly T[] | undefined, visit: Visit<this, T, C>, context?: C): void {
     if (items === undefined || items.length === 0) return
     this.#steps.push(name)
@@ -37,7 +37,7 @@ export class Walk {
     this.#steps.pop()
   }
 
-  /** Visits a part at its place, if it is there. */
+  /** Visits a field if it is present, tracking its path. */
   within<T, C = undefined>(name: string, part: T | undefined, visit: Visit<this, T, C>, context?: C): void {
     if (part === undefined) return
     this.#steps.push(name)
@@ -45,7 +45,7 @@ export class Walk {
     this.#steps.pop()
   }
 
-  /** `spec.containers[0].name` */
+  /** The full path of a field, such as `spec.containers[0].name`. */
   path(name: string): string {
     let text = ''
     for (const step of this.#steps) text = joined(text, step)

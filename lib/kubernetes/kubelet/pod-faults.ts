@@ -9,9 +9,9 @@ import type { ProbeKind } from './probes/probe.js'
 
 export interface PodChoice {
   readonly namespace: string
-  /** Absent: of any name. */
+  /** Default: pods with any name. */
   readonly names?: readonly string[]
-  /** As `kubectl get -l` takes it. Absent: with any labels. */
+  /** A label selector as for `kubectl get -l`. Default: pods with any labels. */
   readonly selector?: string
 }
 

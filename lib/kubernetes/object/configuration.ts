@@ -26,7 +26,7 @@ export class Fields {
     this.#value = isMap(value) ? value : {}
   }
 
-  /** The same with other values of some fields. */
+  /** Returns a copy with some fields replaced. */
   with(values: Readonly<Record<string, unknown>>): Fields {
     return new Fields({ ...this.#value, ...values }, this.path, this.faults)
   }
@@ -39,7 +39,7 @@ export class Fields {
     return name === '' || this.path === '' ? this.path + name : `${this.path}.${name}`
   }
 
-  /** Those that were written. */
+  /** The names of the fields that are present. */
   get names(): readonly string[] {
     return Object.keys(this.#value)
   }
@@ -48,7 +48,7 @@ export class Fields {
     return this.raw(name) !== undefined
   }
 
-  /** Undefined: it is not there, or null. */
+  /** Returns undefined if the field is missing or null. */
   raw(name: string): unknown {
     this.#asked.add(name)
     return getOwn(this.#value, name) ?? undefined
@@ -69,7 +69,7 @@ export class Fields {
     return fallback
   }
 
-  /** '' if it is not there; `choices`: what it may be. */
+  /** Returns '' if the field is missing. `choices` lists the allowed values. */
   text(name: string, choices?: readonly string[]): string {
     const value = this.raw(name)
     if (value === undefined) return ''
@@ -79,7 +79,7 @@ export class Fields {
     return ''
   }
 
-  /** As Go writes them: `15s`, `1m30s`. Undefined: it is not there. */
+  /** Parses a Go duration such as `15s` or `1m30s`. Returns undefined if the field is missing. */
   duration(name: string): number | undefined {
     const text = this.text(name)
     if (text === '') return undefined
@@ -103,18 +103,18 @@ export class Fields {
     return this.#list(name).map((value, index) => new Fields(value, `${this.at(name)}[${index}]`, this.faults))
   }
 
-  /** It may say what is so anyway, as files do that upstream wrote with all defaults, and nothing else. */
+  /** Accepts only values that match kabuki's fixed behaviour, because files that upstream writes spell out all defaults. */
   fixed(name: string, values: readonly unknown[], why: string): void {
     const value = this.raw(name)
     if (value !== undefined && !values.includes(value)) this.fault(name, why)
   }
 
-  /** To be called when all was asked for. */
+  /** Call this after reading all known fields. */
   end(why = 'is not known'): void {
     for (const name of this.names) if (!this.#asked.has(name)) this.fault(name, why)
   }
 
-  /** As `end`, and says which fields there are. */
+  /** Like `end`, but the error lists the known fields. */
   endWithChoices(): void {
     this.end(`is not known; there are ${[...this.#asked].join(', ')}`)
   }

@@ -5,8 +5,8 @@ import { crc32c, type Random } from '../../runtime/std/index.js'
 import type { Rule } from './rules.js'
 
 /**
- * `userspace`: in turn, and the next if one does not answer. `iptables`: by chance, and a dead one fails the connection. `ipvs-…`: as the
- * virtual server's schedulers: in turn, the one with the fewest connections, or always the same for a destination or a source.
+ * `userspace` is round-robin and tries the next endpoint if one does not respond. `iptables` picks at random, and a dead endpoint fails the
+ * connection. `ipvs-…` follow the IPVS schedulers: round-robin, least connections, destination hashing and source hashing.
  */
 export type ProxyMode = 'userspace' | 'iptables' | 'ipvs-rr' | 'ipvs-lc' | 'ipvs-dh' | 'ipvs-sh'
 

@@ -8,17 +8,17 @@ import { isPort } from './envelope.js'
 import type { Member } from './member.js'
 import type { Clocks, Wait } from './waits.js'
 
-/** A short wait, which is likely to be a retry or a poll; or a question to a port, whose answer may come at any moment. */
+/** A short wait, which is probably a retry or a poll, or a request to a port, which may respond at any moment. */
 export interface BriefWait {
   readonly address: string
   /** The timer's name, or empty for other waits. */
   readonly name: string
-  /** How long it is in all. 0 for a port. */
+  /** The total length of the wait. 0 for a port. */
   readonly delayMs: number
 }
 
 export interface Activity {
-  /** A message waits to be handled, or a save to be synced. */
+  /** Whether a message is waiting to be handled, or a save to be synced. */
   readonly isMoving: boolean
   readonly waits: readonly BriefWait[]
   /** The delay that ends first. */

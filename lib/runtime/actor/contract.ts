@@ -12,10 +12,10 @@ declare const accepts: unique symbol
 declare const streams: unique symbol
 declare const speaks: unique symbol
 
-/** The address of an actor, `machine/actor`, typed by what it accepts. A plain string on the wire. */
+/** An actor's address, `machine/actor`, typed by the messages that it accepts. It is a plain string on the wire. */
 export type Ref<P> = string & { readonly [accepts]: P }
 
-/** As an answer in a protocol: the message opens a stream of `I` to the caller. */
+/** As a response type in a protocol, it means that the message opens a stream of `I` to the caller. */
 export interface Stream<I> {
   readonly [streams]: I
 }
@@ -24,15 +24,15 @@ export type Body<P, K extends keyof P> = P[K] extends (...body: infer B) => unkn
 export type Answer<P, K extends keyof P> = P[K] extends (...body: never[]) => infer A ? A : never
 export type Item<P, K extends keyof P> = Answer<P, K> extends Stream<infer I> ? I : never
 
-/** The names that `ask` and `tell` take, and those that `open` takes. */
+/** The message names that `ask` and `tell` accept. `StreamName` has the ones for `open`. */
 export type AskName<P> = { [K in keyof P & string]: Answer<P, K> extends Stream<unknown> ? never : K }[keyof P & string]
 export type StreamName<P> = { [K in keyof P & string]: Answer<P, K> extends Stream<unknown> ? K : never }[keyof P & string]
 
 /**
- * Why a request failed. `definite` promises that it took no effect, ever; otherwise it may have.
+ * Why a request failed. `definite` guarantees that it has had no effect and never will. Otherwise it may have.
  *
- * - `timeout`, `cancelled`: no answer in time; indefinite.
- * - `overloaded`, `unreachable`: refused before it was handled; definite. `unsendable`: its body is not plain data; definite.
+ * - `timeout`, `cancelled`: no response in time; indefinite.
+ * - `overloaded`, `unreachable`: rejected before it was handled; definite. `unsendable`: its body is not plain data; definite.
  * - `down`: the callee died; definite if it had not begun to handle the request.
  * - `internal`: a guarded handler threw; indefinite.
  * - anything else: the callee's own `refuse`; definite.
@@ -51,7 +51,7 @@ export type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly o
  */
 const refusalMark = Symbol.for('kabuki refusal')
 
-/** What a handler returns instead of an answer. Made by `refuse` (nothing happened) or `doubt` (it may have). */
+/** What a handler returns to fail a request. Create it with `refuse` (nothing happened) or `doubt` (something may have). */
 export class Refusal {
   static {
     Object.defineProperty(Refusal.prototype, refusalMark, { value: true })
@@ -69,7 +69,7 @@ export class Refusal {
   }
 }
 
-/** Monotonic, never scaled (`real`), or the cluster's wall clock, which can be scaled and advanced (`cluster`). */
+/** `real` is monotonic and never scaled. `cluster` is the cluster's wall clock, which can be scaled and advanced. */
 export type Clock = 'real' | 'cluster'
 /** What there is of it on that clock. By a comparison: V8 looks a computed name up anew each time, and every turn asks. */
 export const ofClock = <V>(both: Readonly<Record<Clock, V>>, clock: Clock): V => (clock === 'real' ? both.real : both.cluster)
@@ -88,7 +88,7 @@ export interface Sink<I> {
   readonly to: string
   readonly open: boolean // False once the consumer closed it or died.
   readonly credit: number // How many items the consumer still takes.
-  /** False, and the item is not taken, while there is no credit or the stream is closed. */
+  /** Returns false and does not take the item if there is no credit or the stream is closed. */
   push(item: I): boolean
   /** Ends the stream: the consumer sees `end`, or `failed` with the reason given. */
   end(reason?: Refusal): void
@@ -170,18 +170,18 @@ export type Returned<V> = [V] extends [Stream<infer I>]
   ? Sink<I> | Refusal | Flow<void | Refusal>
   : V | Later<V> | Refusal | Flow<V | Refusal>
 
-/** Time that has to pass before an actor goes on with its work, and that a test need not sit through: a pod's first probe, say. */
+/** A wait in an actor's work that a test may skip, such as the time before a pod's first probe. */
 export interface Delay {
   /** On the cluster's clock. */
   readonly inMs: number
-  /** Goes on now, in a turn of its own. Absent: only moving the clock helps. */
+  /** Continues at once, in a new turn. If absent, the delay can only be shortened by moving the clock. */
   readonly skip?: (() => void) | undefined
 }
 
-/** What an actor knows beyond what it shows. It changes too often to be shown to nobody. */
+/** Actor state beyond its published facts. It changes too often to publish when nobody is watching. */
 export interface Details {
   readonly facts: Readonly<Record<string, string | number | boolean>>
-  /** The timeout that it waits for: when it ends on its real clock, and how long it is in all. */
+  /** The timeout that the actor is waiting for: when it is due on the actor's real clock, and its total length. */
   readonly timeout?: { readonly dueMs: number; readonly lengthMs: number } | undefined
 }
 
@@ -213,7 +213,7 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
   readonly ports?: readonly PortKind<any>[]
 }
 
-/** Sequential work that spans turns. Every `yield*` ends a turn: read state again after it. */
+/** Sequential work that spans turns. Every `yield*` ends a turn, so read the state again after it. */
 export type Flow<R> = Generator<Step, R, any>
 
 export type Step =

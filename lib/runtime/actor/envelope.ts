@@ -5,11 +5,11 @@
 import type { Delay, Details, Failure } from './contract.js'
 
 /**
- * - `tell`, `ask`, `open`: user messages; `life` and `id` say whom to answer.
- * - `answer`, `failure`: close an ask; `failure` also closes a stream, from its producer.
- * - `cancel`: the caller no longer waits, or the consumer closed its stream.
- * - `opened`, `items`, `end`: a stream accepted, its items, its end. `credit`: the consumer took items.
- * - `stop`, `monitor`, `demonitor`, `down`: supervision. `lost`: within a thread: `from` died with its thread.
+ * - `tell`, `ask`, `open`: user messages. `life` and `id` say where to send the response.
+ * - `answer`, `failure`: complete an ask. A producer also uses `failure` to close a stream.
+ * - `cancel`: the caller has stopped waiting, or the consumer has closed its stream.
+ * - `opened`, `items`, `end`: a stream's acceptance, items and end. `credit`: the consumer has taken items.
+ * - `stop`, `monitor`, `demonitor`, `down`: supervision. `lost` stays within a thread and says that `from` died with its thread.
  */
 export type Kind =
   | 'tell'
@@ -34,15 +34,15 @@ export interface Envelope {
   readonly to: string
   /** The requester's life: the sender's for ask, open, cancel and credit, and the receiver's for responses. 0 means none. */
   readonly life: number
-  /** The request within that life. 0: none. */
+  /** The request's number within that life. 0 means none. */
   readonly id: number
   readonly type: string
   readonly body: unknown
-  /** ask, open: milliseconds the caller still waits (0: for ever). items, end: items sent before. credit: items taken so far. */
+  /** For ask and open: the remaining timeout in ms (0 is none). For items and end: items sent before. For credit: items taken so far. */
   readonly count: number
   /**
-   * Lamport time of its sending, set as it goes its way if somebody traces. 0, or absent: not known. Until then, of an answer: the stamp of the
-   * request, of which it comes, whatever was handled in between.
+   * The Lamport time of sending, set on dispatch while tracing is on. 0 or absent means unknown. Before dispatch, a response carries the
+   * stamp of its request, which is its cause whatever was handled in between.
    */
   stamp?: number
 }
@@ -65,7 +65,7 @@ export type Effect =
 
 export type Facts = Readonly<Record<string, string | number | boolean>>
 
-/** An actor with its types erased: what a dispatcher holds. */
+/** An actor with its types erased, as a dispatcher holds it. */
 export interface AnyActor {
   readonly name: string
   readonly init: (ctx: any, args: any) => unknown

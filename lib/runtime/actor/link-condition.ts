@@ -8,9 +8,9 @@ import type { Envelope } from './envelope.js'
 export interface LinkCondition {
   readonly cut?: true
   readonly delayMs?: number
-  /** Each message takes up to this much longer still. That alone does not reorder them. */
+  /** Each message is delayed by up to this much more. Jitter alone does not reorder messages. */
   readonly jitterMs?: number
-  /** Shares of all messages, from 0 to 1. */
+  /** `loss`, `duplicate` and `reorder` are shares of all messages, from 0 to 1. */
   readonly loss?: number
   readonly duplicate?: number
   readonly reorder?: number

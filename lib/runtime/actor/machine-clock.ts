@@ -10,18 +10,18 @@ import type { Alarms, Member } from './member.js'
 import type { Clocks } from './waits.js'
 
 export interface ClockCondition {
-  /** How far its time of day is ahead; negative: behind. */
+  /** How far the machine's wall clock is ahead. A negative value sets it behind. */
   readonly skewMs?: number
-  /** How fast both clocks and all timers run; 1 is right. */
+  /** The speed of both clocks and all timers. 1 is normal. */
   readonly rate?: number
-  /** By the fault's id. Both clocks leap when one is added, and timers fall due; the time of day goes back when it is removed. */
+  /** Jumps by fault ID. Adding one advances both clocks and fires due timers. Removing it sets the wall clock back. */
   readonly jumps?: Readonly<Record<string, number>>
 }
 
 export interface ClockSetting extends ClockCondition {
-  /** The cluster time at which it began to run at that rate, so that all threads of a machine show the same time of day. */
+  /** The cluster time at which this rate took effect, so that all threads of a machine show the same wall clock time. */
   readonly sinceMs: number
-  /** What its time of day had gained by then, at earlier rates. It is kept until the last drift ends. */
+  /** What the wall clock had gained by then at earlier rates. It is kept until the last drift ends. */
   readonly gainedMs?: number
 }
 

@@ -19,13 +19,13 @@ export interface FilePart {
   readonly fileBytes: number // The size of the whole file.
 }
 
-/** What is wrong with a machine's disk, for all volumes on it. */
+/** Faults of a machine's disk, which affect all its volumes. */
 export interface DiskCondition {
-  /** Each save, and each answer of the disk port, comes this much later. */
+  /** Delays each save and each response of the disk port. */
   readonly delayMs?: number
-  /** Nothing more can be set aside or written. What was set aside before can be used. */
+  /** No more space can be reserved or written. Space that was already reserved can still be used. */
   readonly isFull?: boolean
-  /** The share of syncs that fail, of 1. */
+  /** The share of syncs that fail, from 0 to 1. */
   readonly failShare?: number
 }
 

@@ -5,7 +5,7 @@ export type Ip = readonly [number, number, number, number]
 
 export interface IpRange {
   readonly first: Ip
-  /** Leading bits that all its addresses share, of 128. */
+  /** The prefix length, out of 128 bits. */
   readonly bits: number
 }
 

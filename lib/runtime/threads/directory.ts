@@ -8,24 +8,24 @@ import type { LinkSide } from './links/link.js'
 import type { NetworkFaults } from './links/network-faults.js'
 import type { Progress, Recollection } from './trace/archive.js'
 
-/** What the main thread does for a thread. `atUs`: by the clock of the trace. */
+/** The services that the main thread offers other threads. `atUs` is on the trace's clock. */
 export interface Directory {
-  /** The thread of that actor, after a link to it was introduced; null if no such actor runs. */
+  /** Sets up a link to the actor's thread and returns that thread, or null if the actor is not running. */
   route(from: number, address: string): Promise<number | null>
-  /** Starts an actor in a thread. Rejects if it never began; an end after that is told to its parent. */
+  /** Starts an actor in a thread. Rejects if it never started. A later exit is reported to its parent. */
   spawn(request: SpawnRequest): Promise<void>
-  /** An actor of that thread started another in the same thread. */
+  /** Reports that an actor started another one in the same thread. */
   started(thread: number, address: string, actor: string, parent: string, atUs: number): Promise<void>
-  /** What an actor shows of itself changed. */
+  /** Reports that an actor's published facts changed. */
   shown(address: string, facts: Facts, atUs: number): Promise<void>
   ended(thread: number, address: string, reason: string, atUs: number): Promise<void>
-  /** Where that actor's journal is, and the shared state that says how much of it is synced. */
+  /** Reports the location of an actor's journal, and the shared memory that says how much of it is synced. */
   journalOpened(address: string, directory: string, synced: SharedArrayBuffer): Promise<void>
-  /** Why that thread ended, once it has, and which actors died with it. */
+  /** Once the thread has exited, returns the reason and the actors that died with it. */
   epitaph(thread: number): Promise<Epitaph>
-  /** Gives that value to the ports of all threads, also of those that start later. */
+  /** Passes the value to the ports of all threads, including threads that start later. */
   publish(name: string, value: unknown): Promise<void>
-  /** What is remembered of what happened, beyond what the asker has read; rejects if there is no trace. */
+  /** Returns the trace data that the caller has not read yet. Rejects if tracing is off. */
   recollect(progress: Progress): Promise<Recollection>
 }
 
@@ -42,27 +42,27 @@ export interface SpawnRequest {
   readonly parent: string
 }
 
-/** What a thread does for the main thread. */
+/** The operations that the main thread can call on a thread. */
 export interface ThreadControl {
-  /** Resolves when `init` has run: undefined, or why the actor is over already. Rejects if it never began. */
+  /** Resolves after `init` has run, with the reason if the actor has already exited. Rejects if it never started. */
   start(request: SpawnRequest): Promise<string | undefined>
   link(peer: number, side: LinkSide): Promise<void>
   stop(address: string, reason: string): Promise<void>
   kill(address: string, reason: string): Promise<boolean>
   pause(address: string): Promise<boolean>
   resume(address: string): Promise<boolean>
-  /** An actor died with a thread to which this one has no link; its parent is here. */
+  /** Reports that the child of a local actor died with a thread to which this one has no link. */
   down(address: string, reason: string): Promise<void>
   inspect(): Promise<ThreadReport>
   setFaults(faults: NetworkFaults): Promise<void>
   setClocks(clocks: ClockSettings): Promise<void>
   setPublished(name: string, value: unknown): Promise<void>
-  /** Parks the thread if its pause flag is set: a busy thread sees the flag itself, an idle one needs the call. */
+  /** Parks the thread if its pause flag is set. A busy thread sees the flag by itself, but an idle one needs this call. */
   hold(): Promise<void>
-  /** Resolves when everything that fell due by a change of the cluster clock has run. */
+  /** Resolves once everything that became due through a change of the cluster clock has run. */
   clockMoved(): Promise<void>
   activity(): Promise<Activity>
-  /** Cuts short the delays that allow it and would end within that time. */
+  /** Skips the skippable delays that would end within this time. */
   skipDelays(withinMs: number): Promise<void>
 }
 

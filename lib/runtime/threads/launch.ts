@@ -14,13 +14,13 @@ const processorsMany = 5
 /** Node then counts the processors. */
 const fewHelpers = '--v8-pool-size=0'
 
-/** The environment. What the user says counts. */
+/** The environment for launching Node. The user's own variables take precedence. */
 export const launchEnv = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({ [trim]: String(keptBytes), ...env })
 
-/** Node's options, before the file. */
+/** The options to pass to Node before the script name. */
 export const launchOptions = (processors = availableParallelism()): string[] => (processors < processorsMany ? [fewHelpers] : [])
 
-/** The same in a shell script, which `node`, a word of it, then replaces. */
+/** The same settings as a shell script, which then replaces itself with `node`, given as one shell word. */
 export const launchText = (node: string): string => `export ${trim}="\${${trim}:-${keptBytes}}"
 [ "$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo ${processorsMany})" -ge ${processorsMany} ] || set -- ${fewHelpers} "$@"
 exec ${node} "$@"`

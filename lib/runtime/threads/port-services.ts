@@ -11,11 +11,11 @@ export interface PortServices {
   journal(owner: string): Journal
   readonly dataDir: string
   readonly faults: NetworkFaults
-  /** Calls back whenever `faults` changed, until the function returned is called. */
+  /** Calls back whenever `faults` changes. Returns a function that unsubscribes. */
   onFaults(changed: () => void): () => void
   /**
-   * Calls back just before the thread holds still, and before it goes on or is killed: for a port whose processes must do as their machine
-   * does. The callback has to finish its work synchronously, and must not throw.
+   * Calls back just before the thread pauses, resumes or is killed, for ports whose processes must follow their machine. The callback must
+   * finish synchronously and must not throw.
    */
   onPause(changed: (change: PauseChange) => void): () => void
   /** The latest value that a port of any thread has published under each name (`directory.publish`). */
@@ -23,7 +23,7 @@ export interface PortServices {
   /** Memory that the ports of all threads share. The runtime neither reads nor writes it. */
   readonly portMemory: SharedArrayBuffer
   readonly clock: ClusterClock
-  /** Cluster time as that machine shows it: a fault may have set its clock off. */
+  /** Cluster time on this machine's clock, which a fault may have skewed. */
   clusterMsOf(machine: string): number
   readonly directory: Pick<Directory, 'publish' | 'recollect'>
   log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void
@@ -31,11 +31,11 @@ export interface PortServices {
 
 export interface PortLoader<S = PortServices> {
   (): Promise<(services: S) => PortFactory>
-  /** It does at once what it is told, and hears nothing from outside: its thread may wait for messages awake. */
+  /** The port handles requests at once and gets no outside events, so its thread may busy-wait for messages. */
   readonly isImmediate?: true
 }
 
-/** The ports that a host is handed, by kind. */
+/** The ports that are passed to a host, by kind. */
 export type PortTable = Readonly<Record<string, PortLoader>>
 
 export const immediate = (load: () => ReturnType<PortLoader>): PortLoader => Object.assign(load, { isImmediate: true as const })

@@ -82,7 +82,7 @@ export class Runtime implements Directory {
     this.#watchdog = new Watchdog(options.hungAfterMs ?? 10_000, name => void this.killThread(name, 'hung'))
   }
 
-  /** Makes the main thread a host. To be called once, before all else. */
+  /** Makes the main thread a host. Call it once, before any other method. */
   async open(): Promise<this> {
     const roster: Roster = await import(this.#options.rosterUrl)
     const own = this.#ownOf(mainThread)
@@ -104,31 +104,31 @@ export class Runtime implements Directory {
     return this
   }
 
-  /** Starts a root actor. Resolves when its first turn has been taken, rejects if it did not survive it. */
+  /** Starts a root actor. Resolves after its first turn, and rejects if it dies in that turn. */
   async startActor(address: string, actor: string, args: unknown, thread: string = mainThread): Promise<void> {
     const over = await this.#begin({ address, actor, args, thread, parent: '' })
     if (over !== undefined) throw new Error(`${address} did not start: ${over}`)
   }
 
-  /** Starts a root actor that no roster has. It runs in the main thread, so its maker may read what it keeps. */
+  /** Starts a root actor that is not in the roster. It runs in the main thread, so the caller may read its state. */
   startInMain(address: string, actor: AnyActor): Promise<void> {
     this.#given.set(actor.name, actor)
     return this.startActor(address, actor.name, undefined)
   }
 
-  /** Asks an actor, wherever it runs. */
+  /** Sends a request to an actor in any thread. */
   call<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: Body<Q, K>): Promise<Outcome<Answer<Q, K>>> {
     return this.perform(() => ask(to, timeoutMs, type, ...body))
   }
 
-  /** What a flow comes to that speaks with actors: asks several, or reads a stream. */
+  /** Runs a flow that talks to actors, for example to ask several or to read a stream, and returns its result. */
   perform<V>(work: () => Flow<V>): Promise<V> {
     const { envelope, outcome } = performing(this.#main.dispatcher, work)
     this.deliver(envelope)
     return outcome
   }
 
-  /** Puts a message into the mailbox of an actor of the main thread: a supervisor. */
+  /** Puts a message into the mailbox of a main-thread actor, that is, a supervisor. */
   deliver(envelope: Envelope): void {
     this.#main.accept(envelope)
   }
@@ -182,7 +182,7 @@ export class Runtime implements Directory {
 
   // Threads -----------------------------------------------------------------------------------------
 
-  /** Ends that thread at once, with all its actors. False: no such thread. */
+  /** Kills the thread and all its actors at once. Returns false if there is no such thread. */
   async killThread(name: string, reason: string): Promise<boolean> {
     const handle = this.where.named(name)
     if (handle?.worker === undefined) return false
@@ -190,7 +190,7 @@ export class Runtime implements Directory {
     return true
   }
 
-  /** The power of those actors' disks goes: what they had not synced is undone. They must have ended, or hold still. */
+  /** Cuts power to these actors' disks, which undoes their unsynced writes. The actors must be stopped or paused. */
   async cutPower(actors: readonly string[]): Promise<number> {
     let undone = 0
     for (const actor of actors) {
@@ -200,7 +200,7 @@ export class Runtime implements Directory {
     return undone
   }
 
-  /** False: no such thread, or it does not hold still yet. */
+  /** Returns false if there is no such thread or it has not paused yet. */
   async pauseThread(name: string): Promise<boolean> {
     const handle = this.where.named(name)
     if (handle?.worker === undefined) return false
@@ -231,7 +231,7 @@ export class Runtime implements Directory {
     return isPaused
   }
 
-  /** False: no such actor runs. */
+  /** Returns false if no such actor is running. */
   async resumeActor(address: string): Promise<boolean> {
     const handle = this.where.isSilent(address) ? undefined : this.where.of(address)
     await handle?.unlessPaused(thread => thread.resume(address))
@@ -249,7 +249,7 @@ export class Runtime implements Directory {
     await this.#everyThread(handle => handle.remote.setFaults(faults))
   }
 
-  /** By machine; all others are set right. */
+  /** Sets clock faults by machine. The clocks of all other machines are corrected. */
   async setClocks(conditions: Readonly<Record<string, ClockCondition>>): Promise<void> {
     const clocks = clockSettingsOf(conditions, this.#clocks, this.clock.nowMs())
     this.#clocks = clocks
@@ -260,29 +260,29 @@ export class Runtime implements Directory {
     await this.#everyThread(handle => handle.remote.setPublished(name, value))
   }
 
-  /** Sets how fast cluster time goes. */
+  /** Sets the speed of cluster time. */
   setClockScale(scale: number): Promise<void> {
     return this.#timekeeper.setScale(scale)
   }
 
-  /** Moves the cluster clock forward; resolves when every thread has run what fell due. */
+  /** Moves the cluster clock forward. Resolves once every thread has run the timers that became due. */
   advanceClock(byMs: number, stepMs?: number): Promise<void> {
     return this.#timekeeper.advance(byMs, stepMs)
   }
 
-  /** Takes the cluster clock back; timers keep their lengths. */
+  /** Moves the cluster clock back. Timers keep their durations. */
   setClockBack(byMs: number): Promise<void> {
     return this.#timekeeper.setBack(byMs)
   }
 
-  /** Cuts short the delays of actors that allow it and would end within that time. */
+  /** Skips the actors' skippable delays that would end within this time. */
   skipDelays(withinMs: number): Promise<void> {
     return this.#everyThread(handle => handle.remote.skipDelays(withinMs))
   }
 
   readonly threadOf = (actor: string): string | undefined => this.where.threadOf(actor)
 
-  /** What runs, thread by thread. A paused or hung thread cannot tell of its actors: they are listed without figures. */
+  /** Lists the actors of each thread. The actors of a paused or hung thread are listed without metrics. */
   async status(): Promise<ThreadStatus[]> {
     return Promise.all(
       this.where.latest.map(async handle => {
@@ -292,7 +292,7 @@ export class Runtime implements Directory {
     )
   }
 
-  /** Ends every thread, all at once: those that are still loading take their time. Removes what was temporary. */
+  /** Stops all threads in parallel, because those that are still loading are slow to stop. Removes temporary files. */
   async stop(): Promise<void> {
     if (this.#stopping) return
     this.#stopping = true

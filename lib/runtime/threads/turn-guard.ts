@@ -7,7 +7,7 @@ import type { ThreadOptions } from './thread-options.js'
 
 const heapCheckTurns = 512
 
-/** `killed`: the thread ends without another turn. */
+/** `killed` means that the thread exits without another turn. */
 export type PauseChange = 'paused' | 'resumed' | 'killed'
 
 export class TurnGuard {

@@ -30,30 +30,30 @@ export interface TraceHead {
   readonly shown?: { readonly fromUs: number; readonly toUs: number }
 }
 
-/** From the turn in which it was sent to the turn that handles it. It is told when it is handled, or when it is known to be lost. */
+/** A message, from the turn that sent it to the turn that handles it. It is recorded once it is handled or known to be lost. */
 export interface MessageRecord {
   readonly what: 'message'
-  /** When the turn began that handled it; of one that was lost, when that was known. */
+  /** When the turn that handled the message began, or when it was known to be lost. */
   readonly atUs: number
   readonly sentUs: number
-  /** Above 0; no other message of the trace has it. */
+  /** A positive number that is unique within the trace. */
   readonly id: number
-  /** The message of which it came: of an answer the request, else the one that its sender handled then. 0: none, or none that is known. */
+  /** The message that caused this one: a response's request, or else the message that the sender was handling. 0 if none is known. */
   readonly cause: number
   readonly from: string
   readonly to: string
-  /** As an envelope's: `tell`, `ask`, `answer`, `items` and so on. */
+  /** The envelope's kind: `tell`, `ask`, `answer`, `items` and so on. */
   readonly kind: string
   /** The message name, for a tell, an ask or the opening of a stream. */
   readonly type: string
-  /** What it says, in a line; empty: not kept. */
+  /** A one-line summary of the content. Empty if it was not kept. */
   readonly text: string
   readonly isLost?: boolean
   /** For messages within an open stream or closing it: which of the consumer's streams they belong to. See `streamOf`. */
   readonly stream?: number
 }
 
-/** An actor as it is from now on. */
+/** An actor's state from this moment on. */
 export interface ActorRecord {
   readonly what: 'actor'
   readonly atUs: number
@@ -61,19 +61,19 @@ export interface ActorRecord {
   readonly actor: string
   readonly thread: string
   readonly state: 'running' | 'paused' | 'down'
-  /** Why it is down. */
+  /** Why the actor is down. */
   readonly reason: string
-  /** What it shows of itself: role, term and the like. */
+  /** The facts that the actor publishes, such as its role and term. */
   readonly facts: Readonly<Record<string, string | number | boolean>>
 }
 
-/** What an actor knows from now on beyond what it shows. Only a simulated world tells it, and only to an onlooker who asks: no file has it. */
+/** An actor's details from this moment on. Only a simulation reports them, to an observer that asks. Trace files never contain them. */
 export interface DetailRecord {
   readonly what: 'detail'
   readonly atUs: number
   readonly address: string
   readonly facts: Readonly<Record<string, string | number | boolean>>
-  /** The timeout that it waits for. */
+  /** The timeout that the actor is waiting for. */
   readonly timeout?: { readonly sinceUs: number; readonly untilUs: number }
 }
 
@@ -86,14 +86,14 @@ export interface NoteRecord {
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-/** An object of the API as it is from now on. */
+/** An API object's state from this moment on. */
 export interface ObjectRecord {
   readonly what: 'object'
   readonly atUs: number
   readonly revision: number
-  /** Where the store keeps it: `deployments/default/web`. */
+  /** The object's key in the store, such as `deployments/default/web`. */
   readonly key: string
-  /** Null: deleted. */
+  /** Null if the object was deleted. */
   readonly object: TracedObject | null
 }
 
@@ -105,7 +105,7 @@ export interface TracedObject {
   readonly [field: string]: any
 }
 
-/** What is wrong between machines from now on: pairs are `from>to`. */
+/** The network faults between machines from this moment on. Pairs are written `from>to`. */
 export interface NetworkRecord {
   readonly what: 'network'
   readonly atUs: number
@@ -113,7 +113,7 @@ export interface NetworkRecord {
   readonly slowMs: Readonly<Record<string, number>>
 }
 
-/** The cluster's clock at that moment, and how fast it goes from now on. */
+/** The cluster's clock at this moment, and its speed from now on. */
 export interface ClockRecord {
   readonly what: 'clock'
   readonly atUs: number
@@ -121,33 +121,33 @@ export interface ClockRecord {
   readonly scale: number
 }
 
-/** What a thread has done since it started, and what it holds. */
+/** A thread's work since it started, and its current load. */
 export interface LoadRecord {
   readonly what: 'load'
   readonly atUs: number
   readonly thread: string
   readonly turns: number
   readonly busyMs: number
-  /** Messages that wait. */
+  /** The number of queued messages. */
   readonly waiting: number
-  /** 0: not known. */
+  /** 0 if unknown. */
   readonly heapBytes: number
 }
 
-/** What somebody did to the cluster on purpose. */
+/** A deliberate action on the cluster. */
 export interface ActionRecord {
   readonly what: 'deed'
   readonly atUs: number
-  /** `kill`, `cut`, `apply`; in runs of the simulator the fault, such as `crashActor`, and `cutWay` of one of many ways. */
+  /** `kill`, `cut` or `apply`. In a simulation it is the fault, such as `crashActor`, or `cutWay` for one of many cut links. */
   readonly deed: string
-  /** A sentence: `You cut the power of control-0`. */
+  /** A sentence such as `You cut the power of control-0`. */
   readonly text: string
-  /** Whom it befell: a machine, a thread or an actor. */
+  /** The affected machines, threads or actors. */
   readonly targets: readonly string[]
   readonly isHarm: boolean
 }
 
-/** A promise that was broken, as a checker found. */
+/** A violated guarantee that a checker found. */
 export interface VerdictRecord {
   readonly what: 'verdict'
   readonly atUs: number
@@ -155,22 +155,22 @@ export interface VerdictRecord {
   readonly excerpt: string
 }
 
-/** Somebody watches since before anybody looked at the cluster. */
+/** A watch that was already open before anybody began to observe the cluster. */
 export interface WatchRecord {
   readonly what: 'watch'
   readonly atUs: number
   readonly from: string
   /** The apiserver. */
   readonly to: string
-  /** What was asked for, as a message says it. */
+  /** The watch request, worded as in a message record. */
   readonly text: string
-  /** Up to there it has been told everything. */
+  /** The watcher has received all events up to this revision. */
   readonly revision: number
-  /** Between actors: which of its consumer's streams, as messages have it. */
+  /** For a watch between actors: which of the consumer's streams it is, as in message records. */
   readonly stream?: number
 }
 
-/** From `sinceUs` to `atUs` messages happened that were not kept. */
+/** Messages between `sinceUs` and `atUs` were not kept. */
 export interface GapRecord {
   readonly what: 'gap'
   readonly atUs: number

@@ -20,7 +20,7 @@ export interface EtcdConfig {
   readonly tls?: NonNullable<GrpcConnectOptions['tls']>
 }
 export interface EtcdStorageArgs extends EtcdConfig {
-  /** 0: leave it to others. */
+  /** 0 leaves compaction to other clients. */
   readonly compactEveryMs?: number
 }
 export type EtcdContext = Context<StorageProtocol>

@@ -13,7 +13,7 @@ export class KernelRules {
   #loading: Promise<unknown> = Promise.resolve()
   #next: Promise<void> | undefined
 
-  /** Rejects with what `nft` said; the table is then as before. */
+  /** Rejects with the error output of `nft`, and then leaves the table unchanged. */
   set(change: Partial<FaultedNetwork>): Promise<void> {
     this.#wanted = { ...this.#wanted, ...change }
     this.#next ??= this.#loading.then(() => this.#load())

@@ -24,8 +24,8 @@ const fits = (socket: string): boolean => Buffer.byteLength(socket) <= socketPat
 const inTemporary = (name: string): string => path.join(fits(path.join(os.tmpdir(), name)) ? os.tmpdir() : '/tmp', name)
 
 /**
- * Beside the data. If that path is too long for a socket, a link is there while the cluster runs, and this is where it leads. Without the
- * link it is the name that earlier releases used, unless another user has put something there.
+ * The socket is in the data directory. If that path is too long for a socket, a link is there while the cluster runs, and this returns its
+ * target. Without the link, it returns the name that earlier releases used, unless another user has put something there.
  */
 export function controlSocketPath(dataDir: string): string {
   const beside = besideOf(dataDir)
@@ -74,7 +74,7 @@ export function removeControlSocket(dataDir: string): void {
   if (fs.lstatSync(beside, { throwIfNoEntry: false }) !== undefined) fs.unlinkSync(beside)
 }
 
-/** Answers requests until closed, which nobody who is connected holds up. An error of the handler becomes the reply's `error`. */
+/** Serves requests until it is closed. Open connections do not delay closing. A handler's error becomes the reply's `error`. */
 export async function serveControl(
   socketPath: string,
   handle: (request: ControlRequest) => Promise<unknown>
@@ -127,10 +127,10 @@ async function reply(line: string, handle: (request: ControlRequest) => Promise<
   return `${JSON.stringify(answer)}\n`
 }
 
-/** No cluster answers at that socket. */
+/** No cluster is listening on the socket. */
 export class NotRunning extends Error {}
 
-/** One request to a running cluster. */
+/** Sends one request to a running cluster. */
 export function callControl(socketPath: string, request: ControlRequest, timeoutMs: number): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const connection = net.connect(socketPath)

@@ -10,7 +10,6 @@ import type { Socket } from 'node:net'
 import { delimiter, resolve } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 
-/** How a process ended: by a code or by a signal. */
 export interface Exit {
   readonly code: number | null
   readonly signal: string | null

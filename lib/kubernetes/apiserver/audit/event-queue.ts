@@ -6,13 +6,14 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
 
-/** How events get there. */
 export interface Delivery {
-  /** `batch`: requests do not wait. `blocking`: they do. `blocking-strict`: they fail, too, if it cannot be written down that they came. */
+  /**
+   * With `batch`, requests do not wait. With `blocking`, they do. With `blocking-strict`, they also fail if their arrival cannot be logged.
+   */
   readonly mode: 'batch' | 'blocking' | 'blocking-strict'
   readonly waitingMax: number
   readonly batchEventsMax: number
-  /** How long a batch waits to be full. */
+  /** How long to wait for a batch to fill. */
   readonly batchWaitMs: number
   /** Rate limit for batches. */
   readonly throttle?: { readonly perSecond: number; readonly burst: number } | undefined

@@ -7,7 +7,7 @@ import type { ServerContext } from '../context/context.js'
 import type { AuditEvent, Delivery, Outlet } from './event-queue.js'
 
 export interface LogSettings {
-  /** `-`: standard output. */
+  /** `-` means standard output. */
   readonly path: string
   readonly rotation: LogRotation
   readonly format: 'json' | 'legacy'

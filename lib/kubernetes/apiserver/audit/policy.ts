@@ -30,7 +30,7 @@ interface Rule {
   readonly ruling: Ruling
 }
 
-/** What becomes of one request. */
+/** The audit policy's decision for one request. */
 export interface Ruling {
   readonly level: Level
   readonly omitStages: readonly string[]

@@ -8,7 +8,7 @@ import type { Delivery, Outlet } from './event-queue.js'
 
 export interface WebhookSettings {
   readonly server: ConfiguredServer
-  /** After the first failure; each later one waits half as long again. */
+  /** The delay after the first failure. Each further delay is 1.5 times as long. */
   readonly retryMs: number
   readonly delivery: Delivery
 }

@@ -4,7 +4,7 @@
 import { compileSettingExpression } from '../../cel/index.js'
 import { Fields } from '../../object/index.js'
 
-/** What a part of a user is: a claim with something before it, or the value of an expression. */
+/** The source of a user attribute: a claim with a prefix, or the value of an expression. */
 export type Mapping = { readonly claim: string; readonly prefix: string } | { readonly expression: string }
 
 export interface TokenRule {
@@ -12,14 +12,14 @@ export interface TokenRule {
   readonly message: string
 }
 
-/** An issuer whose tokens are taken. */
+/** An issuer whose tokens are accepted. */
 export interface IssuerSettings {
   readonly url: string
-  /** Where its configuration is; '': where OpenID Connect has it. */
+  /** The URL of the discovery document. If empty, the standard OpenID Connect location is used. */
   readonly discoveryUrl: string
-  /** Who signed the certificate of its server; '': those whom the system trusts. */
+  /** The CA of the issuer's server certificate. If empty, the system's CAs are used. */
   readonly caPem: string
-  /** A token is for one of these. */
+  /** A token must be meant for one of these audiences. */
   readonly audiences: readonly string[]
   readonly algorithms: readonly string[]
   readonly username: Mapping
@@ -31,7 +31,7 @@ export interface IssuerSettings {
   readonly userRules: readonly TokenRule[]
 }
 
-/** Who shows nothing: whether anybody may, and for which paths alone. */
+/** Whether anonymous requests are allowed, and for which paths. */
 export interface Anonymity {
   readonly isAllowed: boolean
   readonly paths?: readonly string[] | undefined
@@ -39,7 +39,7 @@ export interface Anonymity {
 
 export interface AuthenticationConfiguration {
   readonly issuers: readonly IssuerSettings[]
-  /** Absent: the flags decide. */
+  /** If absent, the flags decide. */
   readonly anonymity?: Anonymity | undefined
 }
 

@@ -8,7 +8,7 @@ import type { User } from './user.js'
 
 export interface ProxySettings {
   readonly caPem: string
-  /** Common names; none: any. */
+  /** The allowed common names. If empty, any name is allowed. */
   readonly allowedNames: readonly string[]
   readonly userHeaders: readonly string[]
   readonly uidHeaders: readonly string[]

@@ -21,18 +21,18 @@ export interface Authenticating extends CacheReader {
 }
 
 export interface AuthenticatorSettings {
-  /** Bootstrap tokens authenticate. */
+  /** Enables authentication with bootstrap tokens. */
   readonly bootstrapTokens?: boolean
-  /** Issuers of tokens, and whether anybody may ask who shows none. */
+  /** Token issuers, and whether anonymous requests are allowed. */
   readonly authentication?: AuthenticationSettings
-  /** Another server says whose a token is. */
+  /** A webhook that authenticates tokens. */
   readonly tokenWebhook?: TokenWebhookSettings
-  /** Proxies that say whom they speak for. */
+  /** Authenticating proxies, which name the user in request headers. */
   readonly proxies?: ProxySettings
 }
 
 export interface AuthenticationSettings extends AuthenticationConfiguration {
-  /** Its path; absent: it is not read again. */
+  /** The configuration file's path. If absent, the file is not reloaded. */
   readonly file?: string
 }
 

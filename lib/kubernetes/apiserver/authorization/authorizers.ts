@@ -33,7 +33,7 @@ const builtIn: Readonly<Record<BuiltInAuthorizer, Authorizer>> = {
   AlwaysDeny: alwaysDeny
 }
 
-/** One that is asked after `masters`. */
+/** An authorizer that is consulted after `masters`. */
 export type AuthorizerSettings = { readonly type: BuiltInAuthorizer } | WebhookAuthorizerSettings
 
 interface Options {

@@ -8,12 +8,12 @@ export interface AuthorizationWebhook {
   readonly name: string
   readonly version: 'v1' | 'v1beta1'
   readonly timeoutMs: number
-  /** How long its answers count. */
+  /** How long the webhook's decisions are cached. */
   readonly allowedMs: number
   readonly deniedMs: number
-  /** What it says if it does not answer. */
+  /** The decision to use if the webhook does not respond. */
   readonly onFailure: 'NoOpinion' | 'Deny'
-  /** It is asked only if all of these hold. */
+  /** The webhook is called only if all these conditions hold. */
   readonly conditions: readonly string[]
 }
 

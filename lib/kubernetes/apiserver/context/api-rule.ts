@@ -7,15 +7,15 @@ import type { Ref, Stream } from '../../../runtime/actor/index.js'
 
 export interface ApiRule {
   readonly id: string
-  /** Only what these actors ask, by their addresses. A machine stands for all its actors. */
+  /** Matches only requests from these actor addresses. A machine name matches all its actors. */
   readonly from?: readonly string[] | undefined
   readonly user?: string | undefined
   readonly group?: string | undefined
   readonly verbs?: readonly string[] | undefined
-  /** As `pods`, `deployments.apps`, `pods/status` or `pods/*`. Several have commas between, and one with `-` before it is left out. */
+  /** For example `pods`, `deployments.apps`, `pods/status` or `pods/*`. Separate several with commas. A leading `-` excludes one. */
   readonly resource?: string | undefined
   readonly namespace?: string | undefined
-  /** It may have `*` and `?`. */
+  /** May contain the wildcards `*` and `?`. */
   readonly name?: string | undefined
   /** Only writes that change something match. */
   readonly changes?: boolean | undefined
@@ -30,11 +30,11 @@ export interface ApiRule {
 export type RequestEffect =
   | { readonly is: 'fail'; readonly code: number; readonly retryAfterSeconds?: number | undefined }
   | { readonly is: 'lose'; readonly by: 'timeout' | 'reset' }
-  /** Without `delayMs` it waits until it is released. */
+  /** Without `delayMs`, the request waits until it is released. */
   | { readonly is: 'wait'; readonly at: 'before' | 'after'; readonly delayMs?: number | undefined }
   | StaleEffect
 
-/** A list lacks so many of the last changes, or all after that revision. */
+/** A list omits this many of the latest changes, or all changes after this revision. */
 export type StaleEffect = { readonly is: 'stale' } & ({ readonly changes: number } | { readonly revision: number })
 
 export interface WatchEffect {

@@ -4,12 +4,12 @@
 
 import type { PolicyRule } from '../../kinds/index.js'
 
-/** What a request asks for, in the terms of RBAC. '' stands where there is none. */
+/** What a request asks for, in RBAC terms. A field that does not apply is ''. */
 export interface Asked {
   /** `get`, `list`, `watch`, `create`, `update`, `patch`, `delete` or `deletecollection`. An exec is a `create`, or over WebSocket a `get`. */
   readonly verb: string
   readonly apiGroup: string
-  /** The plural. */
+  /** The plural name, such as `pods`. */
   readonly resource: string
   readonly subresource: string
   readonly namespace: string
@@ -22,23 +22,23 @@ export interface Asker {
   readonly groups: readonly string[]
 }
 
-/** An entry as an apiserver makes it. */
+/** A request as the API server records it. */
 export interface RecordedRequest extends Asked, Asker {
   readonly tookMs: number
-  /** What the client was told. 0: nothing, for it was gone or its connection was reset. */
+  /** The response's status code. 0 if the client was gone or its connection was reset. */
   readonly code: number
-  /** It stored something, whatever the client was told. */
+  /** Whether the request stored a change, whatever response the client got. */
   readonly changed: boolean
   readonly changes: readonly StoredChange[]
-  /** That of its last change. */
+  /** The revision of the request's last change. */
   readonly revision?: number
-  /** It ended while the store had its write, which may have taken effect. */
+  /** The request ended while its write was pending in the store, so the write may have taken effect. */
   readonly uncertain?: true
-  /** The right that it lacked. A 403 of a rule, a quota or a webhook has none. */
+  /** The permission that the user lacked. Absent for a 403 from a fault rule, a quota or a webhook. */
   readonly denied?: Asked
   /** For a write to a role or binding: the rules that the user needed in order to grant them. */
   readonly granted?: readonly PolicyRule[]
-  /** The id of the rule that hit it. */
+  /** The ID of the fault rule that hit the request. */
   readonly fault?: string
   /** Set if a create let the server generate the name. */
   readonly generateName?: string
@@ -49,14 +49,14 @@ export interface RecordedRequest extends Asked, Asker {
 }
 
 export interface HistoryEntry extends RecordedRequest {
-  /** Its place in the history. No number comes twice, also after `reset()`. */
+  /** The entry's position in the history. Numbers are never reused, even after `reset()`. */
   readonly sequence: number
-  /** When it ended, as `Date.now()`. For a watch, a log or an exec: when it began. */
+  /** When the request ended, as `Date.now()`. For a watch, a log or an exec, it is when the request began. */
   readonly atMs: number
 }
 
 export interface StoredChange {
-  /** A deletion that only marks its object has `updated` it, and the update that takes its last finalizer has `deleted` it. */
+  /** A delete that only marks the object counts as `updated`. The update that removes its last finalizer counts as `deleted`. */
   readonly type: 'created' | 'updated' | 'deleted'
   readonly resource: string
   readonly namespace: string

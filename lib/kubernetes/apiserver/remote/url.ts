@@ -2,10 +2,10 @@
 
 export interface Url {
   readonly scheme: 'http' | 'https'
-  /** A name, or an address without brackets. */
+  /** A hostname, or an IP address without brackets. */
   readonly host: string
   readonly port: number
-  /** With its query. */
+  /** Includes the query string. */
   readonly path: string
 }
 

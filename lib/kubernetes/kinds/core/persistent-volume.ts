@@ -30,7 +30,7 @@ export interface PersistentVolume extends ApiObject {
   status?: PersistentVolumeStatus
 }
 
-/** It names one source among its other fields. Sources nobody here reads are kept as they came. */
+/** Has one volume source among its other fields. Sources that kabuki does not use are stored unchanged. */
 export interface PersistentVolumeSpec {
   accessModes?: string[]
   capacity?: ResourceList
@@ -46,7 +46,7 @@ export interface PersistentVolumeSpec {
   [source: string]: unknown
 }
 
-/** One that a CSI driver has. */
+/** A volume that a CSI driver manages. */
 export interface DrivenVolume {
   controllerExpandSecretRef?: object
   driver?: string

@@ -86,7 +86,7 @@ export interface Container {
   workingDir?: string
 }
 
-/** After which exits a container runs again, whatever its policy says. */
+/** Exits after which a container restarts, regardless of its restart policy. */
 export interface RestartRule {
   action?: string // Restart, RestartAllContainers
   exitCodes?: { operator?: string; values?: number[] } // In, NotIn
@@ -151,7 +151,6 @@ export interface Probe extends Handler {
   timeoutSeconds?: number
 }
 
-/** Resource name → quantity. */
 export type ResourceList = Record<string, string>
 
 export interface ResourceRequirements {
@@ -175,7 +174,7 @@ export interface SecurityContext {
   windowsOptions?: WindowsOptions
 }
 
-/** What AppArmor or seccomp let a container do. */
+/** An AppArmor or seccomp profile. */
 export interface SecurityProfile {
   localhostProfile?: string
   type?: string // Localhost, RuntimeDefault, Unconfined
@@ -273,7 +272,7 @@ export interface KeyToPath {
   path: string
 }
 
-/** A volume has a name and one source. Sources nobody here reads are kept as they came. */
+/** A volume has a name and one source. Sources that kabuki does not use are stored unchanged. */
 export interface Volume {
   name: string
   emptyDir?: { medium?: string; sizeLimit?: string }

@@ -7,7 +7,7 @@ export const rbacGroup = 'rbac.authorization.k8s.io'
 export interface PolicyRule {
   apiGroups?: string[]
   nonResourceURLs?: string[]
-  /** Absent or empty: every object. */
+  /** If absent or empty, the rule applies to every object. */
   resourceNames?: string[]
   resources?: string[] // `pods`, `pods/status`, `*/scale`
   verbs?: string[]

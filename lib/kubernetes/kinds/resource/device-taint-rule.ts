@@ -11,7 +11,7 @@ import { checkDriver } from './formats.js'
 import { checkPoolName } from './pool-name.js'
 
 export interface DeviceTaintRule extends ApiObject {
-  /** Without a selector it taints no device, and with an empty one all. */
+  /** With no selector, the rule taints no device. With an empty one, it taints all. */
   spec: { deviceSelector?: { device?: string; driver?: string; pool?: string }; taint: DeviceTaint }
   status?: { conditions?: Condition[] }
 }

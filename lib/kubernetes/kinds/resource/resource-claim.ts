@@ -75,7 +75,7 @@ export interface AllocatedDevice extends BindingConditions {
   tolerations?: DeviceToleration[]
 }
 
-/** What a driver says of a device that was given. */
+/** The status that a driver reports for an allocated device. */
 export interface DeviceStatus {
   conditions?: Condition[]
   data?: Json

@@ -38,7 +38,7 @@ export interface ResourceSlice extends ApiObject {
   spec: ResourceSliceSpec
 }
 
-/** Which nodes reach the devices of a slice, or one device. */
+/** Which nodes can access a device, or all devices of a slice. */
 export interface DevicePlace {
   allNodes?: boolean
   nodeName?: string

@@ -7,7 +7,7 @@ import type { NodePressure } from '../eviction/node-pressure.js'
 import type { PodWorker } from '../pods/worker.js'
 import { isTerminal } from '../status/pod-status.js'
 
-/** What pods from that priority on get together, up to the next priority that is named. */
+/** The grace period shared by the pods from this priority up to the next listed one. */
 export interface ShutdownGrace {
   readonly priority: number
   readonly seconds: number

@@ -34,7 +34,7 @@ export class Cluster {
   readonly budgets = new Budgets()
   readonly devices: Devices
   readonly gates: Gates
-  /** Uids of victims of preemption that are still there: their room is promised, and nobody is preempted for it again. */
+  /** UIDs of preemption victims that still exist. Their resources are reserved, so no other pod is preempted for them again. */
   readonly condemned = new Set<string>()
   readonly namespaces = new Map<string, Labels>()
   readonly #nodes = new Map<string, NodeInfo>()
@@ -55,13 +55,13 @@ export class Cluster {
 
   // Nodes ------------------------------------------------------------------------------------------
 
-  /** Nodes that may be offered to pods, zone by turns (upstream's nodeTree). `index` is their place. Do not keep it. */
+  /** The schedulable nodes, interleaved by zone (upstream's nodeTree). A node's `index` is its position. Do not keep the list. */
   get nodes(): readonly NodeInfo[] {
     if (this.#orderStale) this.#order()
     return this.#ordered
   }
 
-  /** The value of that label on each node, by `index`: one list costs less to read than the labels of hundreds of nodes. Do not keep it. */
+  /** This label's value on each node, by `index`, which is cheaper than reading hundreds of nodes' labels. Do not keep the list. */
   labelValues(label: string): readonly (string | undefined)[] {
     const { nodes } = this
     let values = this.#labelLists.get(label)
@@ -83,7 +83,7 @@ export class Cluster {
     return node?.node === undefined ? undefined : node
   }
 
-  /** Returns what was known of the node before, which is what is known now if nothing of it changed; undefined: it is new. */
+  /** Returns the node's previous facts, which are the current ones if nothing changed. Returns undefined for a new node. */
   setNode(object: Node): NodeFacts | undefined {
     const node = this.#at(object.metadata.name ?? '')
     const before = node.node === undefined ? undefined : node.facts
@@ -125,22 +125,22 @@ export class Cluster {
     return this.#placements.size
   }
 
-  /** The pod is being bound to that node. */
+  /** Records that the pod is being bound to this node. */
   assume(pod: PodInfo, nodeName: string): void {
     this.#put(pod, nodeName, true)
   }
 
-  /** Where pods are being bound, by their keys. */
+  /** The nodes to which pods are being bound, by pod key. */
   assumed(): Record<string, string> {
     return Object.fromEntries([...this.#assumed].map(({ pod, node }) => [pod.key, node.name]))
   }
 
-  /** It was not bound after all. */
+  /** Undoes `assume` for a pod that was not bound. */
   forget(uid: string): void {
     if (this.#placements.get(uid)?.assumed === true) this.deletePod(uid)
   }
 
-  /** An informer says that the pod is on that node. */
+  /** Records that an informer has seen the pod on this node. */
   setPod(pod: PodInfo, nodeName: string): void {
     this.#put(pod, nodeName, false)
   }
@@ -155,7 +155,7 @@ export class Cluster {
     return placement
   }
 
-  /** Puts a pod on a node to see what would be; to be undone by `removeFrom`. */
+  /** Puts a pod on a node as a trial. Undo it with `removeFrom`. */
   addTo(node: NodeInfo, pod: PodInfo): void {
     node.add(pod)
     this.groups.add(pod, node)
@@ -181,7 +181,7 @@ export class Cluster {
 
   // Nominations ------------------------------------------------------------------------------------
 
-  /** Others were preempted on that node to make room for the pod: room that pods of less priority may not take. */
+  /** Reserves the room that preemption made on this node for the pod. Pods of lower priority may not take it. */
   nominate(pod: PodInfo, nodeName: string): void {
     this.clearNomination(pod.uid)
     const pods = this.#nominated.get(nodeName) ?? new Map<string, PodInfo>()

@@ -28,7 +28,7 @@ export class Budgets {
     if (budgets?.delete(objectKey(metadata)) === true && budgets.size === 0) this.#namespaces.delete(metadata.namespace ?? '')
   }
 
-  /** Those that some budget cannot spare, if all of these pods went in this order. */
+  /** The pods whose eviction would violate a budget, if all these pods were evicted in this order. */
   unspared(pods: readonly PodInfo[]): ReadonlySet<PodInfo> {
     const found = new Set<PodInfo>()
     if (this.#namespaces.size === 0) return found

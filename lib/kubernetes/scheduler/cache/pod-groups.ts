@@ -12,7 +12,7 @@ export interface PodGroup {
   readonly labels: Labels
   readonly terminating: boolean
   readonly nodes: Map<NodeInfo, number>
-  /** The same by the value of a node label, for those labels that were asked for. */
+  /** Pod counts by the value of a node label, for the labels that have been queried. */
   readonly counts: Map<string, Map<string, number>>
 }
 
@@ -51,7 +51,7 @@ export class PodGroups {
     if (groups.size === 0) this.#namespaces.delete(pod.namespace)
   }
 
-  /** How many of the group are on nodes with each value of that label; '' stands for nodes without it. */
+  /** Counts the group's pods by the value of this node label. '' stands for nodes without the label. */
   countsBy(group: PodGroup, label: string): ReadonlyMap<string, number> {
     let counts = group.counts.get(label)
     if (counts === undefined) {
@@ -65,7 +65,7 @@ export class PodGroups {
     return counts
   }
 
-  /** The labels of a node that may have pods are others now: what was counted by labels is counted again when it is asked for. */
+  /** Call this when the labels of a node that may have pods change. Counts by label are then recomputed on demand. */
   nodeLabelsChanged(): void {
     for (const group of this.all()) group.counts.clear()
   }

@@ -29,7 +29,7 @@ export class Workloads {
     this.#owners.delete(`${kind}/${namespace}/${name}`)
   }
 
-  /** What its copies have in common (upstream's helper.DefaultSelector); undefined: it is nobody's copy. */
+  /** The selector that matches the pod's replicas (upstream's helper.DefaultSelector), or undefined if it is not a replica. */
   selectorFor(pod: PodInfo): Selector | undefined {
     let requirements = everything.requirements
     for (const selector of this.#services.get(pod.namespace)?.values() ?? []) {

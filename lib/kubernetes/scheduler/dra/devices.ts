@@ -23,14 +23,14 @@ import type { PodInfo } from '../framework/pod-info.js'
 import { readinessOf } from './binding-conditions.js'
 import { type ExtendedClaim, extendedClaimOf } from './extended-claim.js'
 
-/** What is to be written before a pod that has these claims can go to its node. */
+/** What must be written before a pod with these claims can be bound to its node. */
 export interface DeviceChoice {
   readonly claims: readonly {
     readonly claim: ResourceClaim
-    /** Undefined: it has devices already, which the pod will use, too. */
+    /** Undefined if the claim already has devices, which the pod will share. */
     readonly allocation: DeviceAllocation | undefined
   }[]
-  /** One of the claims, which is yet to be made. */
+  /** One of the claims, which still has to be created. */
   readonly extended?: ExtendedClaim | undefined
 }
 
@@ -40,7 +40,7 @@ export class Devices {
   readonly claims = new Map<string, ResourceClaim>()
   readonly classes = new Map<string, DeviceClass>()
   readonly rules = new Map<string, DeviceTaintRule>()
-  /** For the pod that is decided on: devices that were allocated before then should be ready by now. */
+  /** For the pod being scheduled: devices allocated before this time should be ready by now. */
   overdueMs = 0
   readonly #gates: Gates
   readonly #pools = new DevicePools()
@@ -52,7 +52,7 @@ export class Devices {
     this.#gates = gates
   }
 
-  /** An older state than the one known is ignored: what was written is known before the informer tells of it. */
+  /** Ignores a state older than the known one, because the scheduler knows its own writes before the informer reports them. */
   setClaim(claim: ResourceClaim): void {
     const key = objectKey(claim.metadata)
     const known = this.claims.get(key)
@@ -74,7 +74,7 @@ export class Devices {
     this.#pools.delete(slice)
   }
 
-  /** The claims of a pod, or why it can go nowhere, in upstream's words. */
+  /** Returns the pod's claims, or upstream's message for why it is unschedulable. */
   claimsOf(pod: Pod): readonly ResourceClaim[] | string {
     const claims = this.madeFor(pod)
     if (typeof claims === 'string') return claims
@@ -85,7 +85,7 @@ export class Devices {
     return claims
   }
 
-  /** The claims of a pod, or which of them is not there. */
+  /** Returns the pod's claims, or a message that says which one is missing. */
   madeFor(pod: Pod): readonly ResourceClaim[] | string {
     const found: ResourceClaim[] = []
     for (const wanted of pod.spec.resourceClaims ?? []) {
@@ -118,7 +118,7 @@ export class Devices {
     return undefined
   }
 
-  /** The pod's extended resources that a DeviceClass provides, in order. `node`: only those that this node does not have itself. */
+  /** The pod's extended resources that a DeviceClass provides, in order. With `node`, only those that the node lacks itself. */
   classesFor({ requests: { scalars } }: PodInfo, node?: NodeFacts): readonly (readonly [resource: string, name: string])[] {
     if (scalars.size === 0 || this.classes.size === 0 || !this.#gates.has('DRAExtendedResource')) return none
     return [...scalars.keys()].sort().flatMap(resource => {
@@ -128,12 +128,12 @@ export class Devices {
     })
   }
 
-  /** The claim for its extended resources that an earlier try has left. It has to go first. */
+  /** The extended resource claim that an earlier attempt left behind. It must be deleted first. */
   leftOver(pod: PodInfo): ResourceClaim | undefined {
     return this.classesFor(pod).length === 0 ? undefined : [...this.claims.values()].find(claim => extendedOwnerOf(claim) === pod.uid)
   }
 
-  /** For scores: the node as if the devices of these classes were its own extended resources. */
+  /** For scoring: the node's amounts, counting the devices of these classes as its own extended resources. */
   counted(pod: PodInfo, node: NodeInfo): NodeAmounts {
     const classes = this.classesFor(pod, node.facts)
     if (classes.length === 0) return node
@@ -149,7 +149,7 @@ export class Devices {
     return { ...node, facts: { ...facts, allocatable: { ...facts.allocatable, scalars: all } }, requested: { ...requested, scalars: used } }
   }
 
-  /** What the pod's claims and extended resources come to on that node, or why it cannot go there. */
+  /** Allocates the pod's claims and extended resources on this node, or returns why the pod does not fit. */
   choose(pod: PodInfo, own: readonly ResourceClaim[], node: NodeFacts): DeviceChoice | string {
     const classes = this.classesFor(pod, node)
     const extended = classes.length === 0 ? undefined : extendedClaimOf(pod.pod, classes)
@@ -169,7 +169,7 @@ export class Devices {
     return { extended, claims: claims.map(claim => ({ claim, allocation: allocations[waiting.indexOf(claim)] })) }
   }
 
-  /** A claim that has devices where the pod cannot go, and that nobody else uses: it may look for others. */
+  /** Finds a claim that no other pod uses and whose devices are where this pod cannot run, so that it can be reallocated. */
   idle(pod: Pod, nodes: Iterable<NodeFacts>): ResourceClaim | undefined {
     const claims = this.claimsOf(pod)
     if (typeof claims === 'string') return undefined
@@ -219,7 +219,7 @@ export class Devices {
     return this.#taken
   }
 
-  /** Nobody else is offered these devices until the claims say who has them, or the pod was not bound. */
+  /** Reserves these devices until the claims record the allocation, or until binding fails. */
   promise(pod: string, { claims, extended }: DeviceChoice): void {
     for (const { claim, allocation } of claims) {
       if (allocation !== undefined) this.#promised.set(claim === extended?.claim ? pod : objectKey(claim.metadata), { pod, allocation })
@@ -227,7 +227,7 @@ export class Devices {
     this.#taken = undefined
   }
 
-  /** Whether the pod was promised anything. */
+  /** Returns whether the pod had a reservation. */
   release(pod: string): boolean {
     const before = this.#promised.size
     for (const [key, promised] of this.#promised) if (promised.pod === pod) this.#promised.delete(key)

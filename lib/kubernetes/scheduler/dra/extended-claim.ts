@@ -8,7 +8,7 @@ import { quantity, unitValue } from '../../object/index.js'
 import { extendedClaimAnnotation } from '../../usage/index.js'
 
 export interface ExtendedClaim {
-  /** It is not stored yet. Until it is, it has its pod's uid, and a name that no stored one can have. */
+  /** Until the claim is stored, it has its pod's UID and a name that no stored claim can have. */
   readonly claim: ResourceClaim
   readonly requestMappings: readonly { readonly containerName: string; readonly resourceName: string; readonly requestName: string }[]
 }

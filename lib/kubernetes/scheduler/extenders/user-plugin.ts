@@ -9,7 +9,7 @@ import type { Plugin, Rejection } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
 import type { Extender } from './extender.js'
 
-/** What is known of it without running it. */
+/** What is known about a user's plugin without running it. */
 export interface UserPlugin {
   readonly name: string
   readonly url: string

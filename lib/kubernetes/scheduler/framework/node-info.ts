@@ -7,7 +7,7 @@ import { deepEqual } from '../../object/index.js'
 import type { HostPort, Labels, PodInfo } from './pod-info.js'
 import { addResources, noResources, type Resources, resourcesOf } from './resources.js'
 
-/** What a Node object says of itself. */
+/** The facts read from a Node object. */
 export interface NodeFacts {
   readonly labels: Labels
   readonly fields: Labels // metadata.name, which matchFields looks at.
@@ -28,9 +28,9 @@ export class NodeInfo {
   nonZeroMilliCpu = 0
   nonZeroMemory = 0
   readonly ports: HostPort[] = []
-  /** The batch of pods that every local filter has let onto it as it is now; 0: none. */
+  /** The batch of pods for which the node, in its current state, has passed every local filter. 0 means none. */
   fitsBatch = 0
-  /** The batch of pods for which `localScore` is the sum of its local scores as it is now; 0: none. */
+  /** The batch of pods for which `localScore` is the current sum of the node's local scores. 0 means none. */
   scoredBatch = 0
   localScore = 0
 
@@ -39,7 +39,7 @@ export class NodeInfo {
     this.facts = unknownFacts(name)
   }
 
-  /** What plugins said of it no longer holds. */
+  /** Invalidates the cached plugin results. */
   changed(): void {
     this.fitsBatch = 0
     this.scoredBatch = 0
@@ -65,7 +65,7 @@ export class NodeInfo {
   }
 }
 
-/** What scores by resources look at. */
+/** The inputs of resource-based scoring. */
 export type NodeAmounts = Pick<NodeInfo, 'facts' | 'requested' | 'nonZeroMilliCpu' | 'nonZeroMemory'>
 
 export function unknownFacts(name: string): NodeFacts {

@@ -13,7 +13,7 @@ export const scoreMax = 100
 
 export interface Rejection {
   readonly reasons: readonly string[]
-  /** Removing pods may change it; otherwise preemption does not help (UnschedulableAndUnresolvable). */
+  /** Whether removing pods could help. If not, preemption is pointless (UnschedulableAndUnresolvable). */
   readonly resolvable: boolean
 }
 
@@ -24,45 +24,45 @@ export type NodeFilter = (node: NodeInfo) => Rejection | undefined
 
 export interface FilterStart {
   readonly filter?: NodeFilter
-  /** Only these nodes can be the one, by name. */
+  /** The names of the only nodes that can fit the pod. */
   readonly only?: ReadonlySet<string>
-  /** No node can. */
+  /** Set if no node can fit the pod. */
   readonly rejected?: Rejection
 }
 
 export interface NodeScorer {
   score(node: NodeInfo): number
-  /** Brings the scores of all nodes to 0 ... `scoreMax`; absent: they are. */
+  /** Scales the scores of all nodes to the range 0 to `scoreMax`. Omit it if they are already in that range. */
   normalize?(scores: number[], nodes: readonly NodeInfo[]): void
 }
 
 export interface Plugin {
   readonly name: string
-  /** The pod lacks what others must make first: it is not tried, and nothing is said of it (upstream's PreEnqueue). */
+  /** Return true to hold back a pod that waits for something else. It is not tried and gets no status (upstream's PreEnqueue). */
   readonly holds?: (pod: PodInfo, cluster: Cluster) => boolean
   readonly filter?: (pod: PodInfo, cluster: Cluster) => FilterStart | undefined
   readonly score?: (pod: PodInfo, cluster: Cluster, nodes: readonly NodeInfo[]) => NodeScorer | undefined
   readonly weight?: number // Multiplies the plugin's score.
-  /** It exists only in clusters that have this feature. */
+  /** The plugin runs only in clusters that have this feature. */
   readonly gate?: Feature
-  /** It scores only in clusters that have this feature. */
+  /** The plugin scores only in clusters that have this feature. */
   readonly scoreGate?: Feature
   /** For DynamicResources: how long devices may take to become ready. */
   readonly bindingTimeoutMs?: number
   /**
-   * What it says of a node depends only on that node, and on what all pods of a batch have in common (`batches.ts`). It is not asked again of
-   * a node that has not changed, except for a rejection or a score that is normalized.
+   * Set this if the result depends only on the node and on what all pods of a batch share (`batches.ts`). The plugin is then not called
+   * again for an unchanged node, except after a rejection or for a normalized score.
    */
   readonly isLocal?: true
-  /** Whether a pod that this plugin turned away may get through now (upstream's queueing hints). */
+  /** Whether a pod that this plugin rejected may be schedulable after this event (upstream's queueing hints). */
   readonly helpedBy?: (event: ClusterEvent, pod: PodInfo, cluster: Cluster) => boolean
-  /** It is a user's, and asked outside of the scheduler's thread. */
+  /** Marks a user's plugin, which is called outside the scheduler's thread. */
   readonly isElsewhere?: true
-  /** The same with arguments of a user's (`pluginConfig`); absent: it takes none. */
+  /** Returns the plugin configured with the user's arguments (`pluginConfig`). Omit it if the plugin takes none. */
   readonly configured?: (args: Fields, gates: Gates) => Plugin
 }
 
-/** What may make a pod schedulable that was not. */
+/** An event that may make an unschedulable pod schedulable. */
 export type ClusterEvent =
   | { readonly type: 'nodeAdded'; readonly node: NodeInfo }
   | { readonly type: 'nodeUpdated'; readonly node: NodeInfo; readonly before: NodeFacts }

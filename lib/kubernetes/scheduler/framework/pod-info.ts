@@ -24,12 +24,12 @@ export interface HostPort {
   readonly port: number
 }
 
-/** A term of pod (anti-)affinity of the pod it belongs to. */
+/** One of a pod's affinity or anti-affinity terms. */
 export interface AffinityTerm {
   readonly topologyKey: string
   readonly selector: Selector
   readonly namespaces: ReadonlySet<string>
-  /** Selects namespaces by their labels, besides those named; undefined: none. */
+  /** Selects namespaces by label, in addition to the named ones. */
   readonly namespaceSelector: Selector | undefined
   readonly weight: number // 0 of what is required.
 }

@@ -44,7 +44,7 @@ export class Attachments {
     this.#attached.delete(name)
   }
 
-  /** The drivers of the volumes of these claims, by what tells the volumes apart. One that is still to be made counts for its claim. */
+  /** Maps each of these claims' volumes to its driver. A volume that is not provisioned yet is identified by its claim. */
   volumesOf(claims: Iterable<string>): Map<string, string> {
     const found = new Map<string, string>()
     const { claims: known, volumes, classes } = this.#storage

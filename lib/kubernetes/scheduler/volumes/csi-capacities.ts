@@ -7,12 +7,12 @@ export class Capacities {
   readonly drivers = new Map<string, CSIDriver>()
   readonly known = new Map<string, CSIStorageCapacity>()
 
-  /** Whether a volume for that claim can still be made where a node of these labels has it. */
+  /** Whether there is capacity for this claim's volume in a place that a node with these labels can access. */
   hasRoom(claim: PersistentVolumeClaim, itsClass: StorageClass, labels: Readonly<Record<string, string>>): boolean {
     return this.roomFor(claim, itsClass, labels) !== undefined
   }
 
-  /** The first that is large enough, or no capacity if the driver tells of none. Undefined: there is no room. */
+  /** The first capacity that is large enough, or no capacity if the driver reports none. Undefined if there is no room. */
   roomFor(
     { spec }: PersistentVolumeClaim,
     { provisioner, metadata }: StorageClass,

@@ -9,13 +9,12 @@ import { compileRequired, matchesRequired, type RequiredNodeAffinity } from '../
 import { Attachments } from './csi-attachments.js'
 import { Capacities } from './csi-capacities.js'
 
-/** What is to be written before a pod that has these claims can go to its node. */
+/** What must be written before a pod with these claims can be bound to its node. */
 export interface VolumeChoice {
   readonly bind: readonly { readonly volume: PersistentVolume; readonly claim: PersistentVolumeClaim }[]
   readonly provision: readonly PersistentVolumeClaim[] // Volumes are to be made for them.
 }
 
-/** The claims of one pod. */
 export interface PodClaims {
   readonly bound: readonly PersistentVolumeClaim[]
   readonly delayed: readonly PersistentVolumeClaim[] // The least first, as upstream, so that each gets the smallest that fits.
@@ -33,7 +32,7 @@ export class Storage {
   readonly #users = new Map<string, number>() // Pods on nodes, by the key of their claim.
   readonly #affinities = new WeakMap<PersistentVolume, { readonly required: RequiredNodeAffinity | undefined }>()
 
-  /** The claims of a pod, or why it can go nowhere, in upstream's words. */
+  /** Returns the pod's claims, or upstream's message for why it is unschedulable. */
   claimsOf(pod: Pod): PodClaims | string {
     const bound: PersistentVolumeClaim[] = []
     const delayed: PersistentVolumeClaim[] = []
@@ -51,7 +50,7 @@ export class Storage {
     return { bound, delayed: delayed.sort((a, b) => compareQuantities(sizeOf(a), sizeOf(b))) }
   }
 
-  /** What the pod's claims come to on that node, or why it cannot go there. */
+  /** Chooses volumes for the pod's claims on this node, or returns why the pod does not fit. */
   choose({ bound, delayed }: PodClaims, node: NodeFacts): VolumeChoice | string {
     for (const { spec } of bound) {
       const volume = this.volumes.get(spec.volumeName ?? '')
@@ -75,7 +74,7 @@ export class Storage {
     return { bind, provision }
   }
 
-  /** For each class, the bytes that the claims take of the volumes that they get, or else of the room for new ones. */
+  /** For each class: the bytes requested, and the capacity of the chosen volumes or else of the space for new ones. */
   utilization(claims: PodClaims, node: NodeFacts): (readonly [requested: number, capacity: number])[] {
     const choice = this.choose(claims, node)
     if (typeof choice === 'string') return []
@@ -115,19 +114,19 @@ export class Storage {
 
   // Who has what -------------------------------------------------------------------------------------
 
-  /** Nobody else is offered these volumes until the pod is bound, or was not. */
+  /** Reserves these volumes until the pod is bound or binding fails. */
   promise(uid: string, { bind }: VolumeChoice): void {
     for (const { volume } of bind) this.#promised.set(volume.metadata.name ?? '', uid)
   }
 
-  /** Whether the pod was promised anything. */
+  /** Returns whether the pod had a reservation. */
   release(uid: string): boolean {
     const before = this.#promised.size
     for (const [name, owner] of this.#promised) if (owner === uid) this.#promised.delete(name)
     return this.#promised.size < before
   }
 
-  /** Pods with that claim came to a node, or left it. */
+  /** Records that a pod with this claim was added to a node or removed from it. */
   count(claim: string, change: 1 | -1): void {
     const users = this.users(claim) + change
     if (users > 0) this.#users.set(claim, users)
@@ -138,7 +137,7 @@ export class Storage {
     return this.#users.get(claim) ?? 0
   }
 
-  /** Claims of the pod that only one pod may use. */
+  /** Returns the claims that only one pod may use. */
   exclusive(claims: readonly string[]): readonly string[] {
     return claims.filter(key => this.claims.get(key)?.spec.accessModes?.includes('ReadWriteOncePod') === true)
   }

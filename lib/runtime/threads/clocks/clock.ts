@@ -63,7 +63,7 @@ export class ClusterClock {
     return Math.max(0, (atMs - now) / this.#scale)
   }
 
-  /** What this thread's `performance.now()` was at that moment of the machine's monotonic clock. */
+  /** Converts a time on the machine's monotonic clock to this thread's `performance.now()`. */
   hereMs(machineMs: number): number {
     return machineMs - this.#offsetMs
   }
@@ -88,7 +88,7 @@ export class ClusterClock {
     }
   }
 
-  /** Main thread only: time goes on from `clusterMs`, or from now if that is later, at `scale` cluster milliseconds a real one. */
+  /** Main thread only. Time continues from `clusterMs`, or from now if that is later, at `scale` times real speed. */
   set(clusterMs: number, scale: number): void {
     if (!(scale > 0 && scale <= scaleMax))
       throw new RangeError(`a clock can be scaled by more than 0 and at most ${scaleMax}, not by ${scale}`)
@@ -101,7 +101,7 @@ export class ClusterClock {
     this.#floats[backAt] = (this.#floats[backAt] as number) + byMs
   }
 
-  /** From now on it shows this thread what `setBack` did. Answers how far that is since the last call. */
+  /** Applies the effect of `setBack` to this thread. Returns how far the clock went back since the last call. */
   catchUp(): number {
     const byMs = (this.#floats[backAt] as number) - this.#backMs
     this.#backMs += byMs

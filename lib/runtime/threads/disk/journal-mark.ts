@@ -14,7 +14,7 @@ const markBytes = 12
 export const marksFolder = (dataDir: string): string => path.join(dataDir, 'marks')
 export const markFileOf = (dataDir: string, owner: string): string => path.join(marksFolder(dataDir), owner)
 
-/** Undefined: nothing was ever saved. A mark that is damaged still shows that something was. */
+/** Returns undefined if nothing was ever saved. Even a damaged mark shows that something was. */
 export function readMark(file: string): Mark | undefined {
   if (!fs.existsSync(file)) return undefined
   const bytes = fs.readFileSync(file)

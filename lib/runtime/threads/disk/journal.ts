@@ -25,7 +25,7 @@ export const syncedBytes = 8
 
 export class Journal {
   readonly directory: string
-  /** What a fault does to its disk now. */
+  /** The faults that currently affect the journal's disk. */
   readonly condition: () => DiskCondition | undefined
   readonly #synced: Int32Array
   readonly #mark: JournalMark | undefined
@@ -69,7 +69,7 @@ export class Journal {
     return names.sort().map(name => ({ name }))
   }
 
-  /** Cuts the last segment at `length`; zeroes follow, in place: a full disk has no room for others. False: that is not the last, or not a place in it. */
+  /** Truncates the last segment at `length` by zeroing in place, as the disk may be full. False if the segment or offset is wrong. */
   repair(sequence: number, length: number): boolean {
     if (this.#descriptor < 0) this.recover()
     if (this.#descriptor < 0 || sequence !== this.#sequence || length < 0 || length > fs.fstatSync(this.#descriptor).size) return false
@@ -80,7 +80,7 @@ export class Journal {
     return true
   }
 
-  /** After the last byte; a `segment` over the last one's number begins that segment. */
+  /** Appends to the last segment. A `segment` number above the last one starts that segment. */
   append(bytes: Uint8Array, segment = 0): void {
     if (this.#descriptor < 0) this.recover()
     if (segment > this.#sequence || this.#descriptor < 0) this.#create(Math.max(1, segment))
@@ -98,14 +98,14 @@ export class Journal {
     return this.#sequence
   }
 
-  /** Deletes the segments before that one; the last always stays. */
+  /** Deletes the segments before this one. The last segment is always kept. */
   release(before: number): void {
     this.#removeSegments(sequence => sequence < before && sequence !== this.#sequence)
   }
 
   /**
-   * See the port. A segment is longer than what is ever reserved, so that the saves that rest on it begin one at most. What is ahead
-   * counts alone once the spare has become a segment, which is young then.
+   * See the disk port. A segment is longer than any reservation, so the saves that rely on one start at most one new segment. Once the
+   * spare has become a segment, that segment is still new, and only the space ahead in it counts.
    */
   reserve(bytes: number): number {
     if (this.#descriptor < 0) this.recover()
@@ -129,7 +129,7 @@ export class Journal {
     this.#begun.set(name, { descriptor: fs.openSync(temporaryOf(target), 'w', 0o600), length: 0 })
   }
 
-  /** Synced part by part: one sync of a large file would take long. */
+  /** Syncs each part separately, because syncing a large file at once would take long. */
   appendFile(name: string, offset: number, bytes: Uint8Array): void {
     const file = this.#begun.get(name)
     if (file === undefined || file.length !== offset) throw new Error(`${name} was not begun, or does not end at ${offset}`)
@@ -181,7 +181,7 @@ export class Journal {
     }
   }
 
-  /** Atomic: after a crash the file is there whole, or not at all (or as it was before). */
+  /** Writes atomically: after a crash, the file is either complete or as it was before. */
   writeFile(name: string, bytes: Uint8Array): void {
     const target = this.#fileOf(name)
     const temporary = temporaryOf(target)
@@ -347,7 +347,7 @@ function refuseLarge(bytes: number): void {
   if (bytes > filePartBytesMax) throw new Error(`a part of ${bytes} bytes is larger than ${filePartBytesMax}`)
 }
 
-/** Undoes what a journal's owner had written and not yet synced when it died: what a power cut takes. Returns how many bytes. */
+/** Simulates a power loss by undoing the writes that a dead journal owner had not synced. Returns the number of bytes undone. */
 export function undoUnsynced(directory: string, synced: SharedArrayBuffer): number {
   const [sequence = 0, length = 0] = new Int32Array(synced)
   const file = path.join(directory, segmentName(sequence))

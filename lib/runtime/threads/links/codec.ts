@@ -43,7 +43,7 @@ const textBytesMax = 2048
 /** Where strings become bytes again, to be read at once: what is kept of them is copied. */
 const scratch = Buffer.alloc(textBytesMax)
 
-/** Bytes in an ArrayBuffer of their own, so that they can be transferred; if they are few, as a string, one character each. */
+/** Bytes in their own ArrayBuffer, so that they can be transferred. Short data is a string with one character per byte. */
 export type Packed = Uint8Array<ArrayBuffer> | string
 
 // Only this pair of msgpackr settings works for records sent in sequence. `toJSON` is treated as an ordinary key.

@@ -2,11 +2,11 @@
 
 import type { LinkCondition } from '../../actor/index.js'
 
-/** Between machines, by `from>to`. A cut drops what is sent, silently; a slow link delays it by that many milliseconds. */
+/** Faults between machines, keyed by `from>to`. A cut silently drops messages. A slow link delays them by the given milliseconds. */
 export interface NetworkFaults {
   readonly cut: readonly string[]
   readonly slowMs: Readonly<Record<string, number>>
-  /** What befalls messages by chance. */
+  /** Random faults that affect individual messages. */
   readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
 }
 

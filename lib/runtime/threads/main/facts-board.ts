@@ -18,12 +18,12 @@ export class FactsBoard {
     return this.#facts.get(address)
   }
 
-  /** The role that a member of the store had when it ended: a learner that is down is still no voter. */
+  /** The role that a store member had when it exited, because a learner that is down is still not a voter. */
   lastRoleOf(address: string): Facts[string] | undefined {
     return this.#roles.get(address)
   }
 
-  /** That actor has ended, or did not begin. */
+  /** Records that the actor exited or failed to start. */
   forget(address: string, reason: string): void {
     const role = this.#facts.get(address)?.role
     if (role !== undefined) this.#roles.set(address, role)
@@ -31,13 +31,13 @@ export class FactsBoard {
     for (const listener of this.#endListeners) listener(address, reason)
   }
 
-  /** Calls `listener` whenever an actor ends; returns how to stop. */
+  /** Calls `listener` whenever an actor exits. Returns a function that unsubscribes. */
   listenToEnds(listener: (address: string, reason: string) => void): () => void {
     this.#endListeners.add(listener)
     return () => this.#endListeners.delete(listener)
   }
 
-  /** Calls `listener` at every change; returns how to stop. */
+  /** Calls `listener` on every change. Returns a function that unsubscribes. */
   listen(listener: (address: string, facts: Facts) => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)

@@ -22,7 +22,7 @@ export class Outages {
     this.#archive = archive
   }
 
-  /** Resolves when none of them runs any more. */
+  /** Resolves once all of them have stopped. */
   async begin(threads: readonly string[], actors: readonly string[]): Promise<void> {
     const handles = threads.flatMap(name => this.#where.named(name) ?? [])
     const silenced = (addresses: Iterable<string>): void => {

@@ -37,7 +37,7 @@ export class ThreadHandle {
   readonly worker: Worker | undefined // None for the main thread.
   readonly actors = new Map<string, Placed>()
   readonly links = new Set<number>() // The threads it was introduced to.
-  /** Resolves when it has ended, after `over` was called. */
+  /** Resolves once the thread has exited and `over` has been called. */
   readonly ended: Promise<void>
   reason: string | undefined // Why it ends, once known.
   readonly #words: Int32Array
@@ -60,7 +60,7 @@ export class ThreadHandle {
     })
   }
 
-  /** Starts a worker. Its budget covers heap and what lies outside it. */
+  /** Starts a worker. Its budget covers heap and off-heap memory. */
   static start(
     { heap, ...setup }: Omit<WorkerSetup, 'directory' | 'control' | 'heapBudgetBytes'> & { readonly heap: HeapLimits },
     workerUrl: string | URL,
@@ -97,7 +97,7 @@ export class ThreadHandle {
     return handle
   }
 
-  /** Whether it takes no more actors: it ends, or has ended itself and the main thread has not heard of it yet. */
+  /** Whether the thread accepts no more actors: it is stopping, or has exited and the main thread has not been notified yet. */
   get ending(): boolean {
     return this.reason !== undefined || Atomics.load(this.#words, endingAt) !== 0
   }
@@ -106,12 +106,12 @@ export class ThreadHandle {
     return Atomics.load(this.#words, pauseAt) === 1
   }
 
-  /** Begun so far, modulo 2^32. */
+  /** The number of turns begun so far, modulo 2^32. */
   get turns(): number {
     return Atomics.load(this.#words, turnsAt)
   }
 
-  /** Resolves when it holds still. False: it does not, being in the midst of a long turn; it will at its end. */
+  /** Resolves once the thread is paused. Returns false if it is in a long turn, in which case it pauses after that turn. */
   async pause(): Promise<boolean> {
     Atomics.compareExchange(this.#words, pauseAt, 0, 1)
     for (const paused of this.#pausing) paused()
@@ -128,7 +128,7 @@ export class ThreadHandle {
     Atomics.notify(this.#words, pauseAt)
   }
 
-  /** What it answers; undefined if it ends meanwhile, or the call fails. */
+  /** Returns the call's result, or undefined if the call fails or the thread exits first. */
   unlessEnded<V>(call: (thread: ThreadControl) => Promise<V>): Promise<V | undefined> {
     if (this.#hasEnded) return Promise.resolve(undefined)
     return new Promise(resolve => {
@@ -141,7 +141,7 @@ export class ThreadHandle {
     })
   }
 
-  /** Resolves when it has answered, ends, or is paused, now or meanwhile: then it does it when it goes on. */
+  /** Resolves when the thread responds, exits or is paused. A paused thread handles the call when it resumes. */
   async unlessPaused(call: (thread: ThreadControl) => Promise<unknown>): Promise<void> {
     const done = this.unlessEnded(call)
     if (this.paused) return
@@ -156,9 +156,9 @@ export class ThreadHandle {
   }
 
   /**
-   * Ends it before its next turn; in the midst of a turn only if that takes long. Terminated while its HTTP/2 sessions read, a worker takes
-   * the whole process with it: Node 20 still parses what comes, and asserts on a stream that no code was left to set up. A thread that
-   * ends itself closes its sockets first (lib/io/network/listening.ts).
+   * Stops the thread before its next turn, or during a turn that takes too long. Terminating a worker while its HTTP/2 sessions are reading
+   * crashes the whole process: Node 20 keeps parsing input and asserts on a stream that no code is left to set up. A thread that exits by
+   * itself closes its sockets first (lib/io/network/listening.ts).
    */
   async kill(reason: string): Promise<void> {
     this.reason ??= reason
@@ -170,7 +170,7 @@ export class ThreadHandle {
     clearTimeout(timer)
   }
 
-  /** What it says of itself; without figures if it is paused, or stuck. */
+  /** Returns the thread's own report. It has no metrics if the thread is paused or stuck. */
   async report(): Promise<ThreadReport> {
     if (this.paused) return this.#silent()
     let timer: NodeJS.Timeout | undefined

@@ -32,7 +32,7 @@ export class Whereabouts {
     return [...this.#threads.values()]
   }
 
-  /** Begun by all threads so far. */
+  /** The number of turns that all threads have begun so far. */
   get turns(): number {
     return this.threads.reduce((sum, { turns }) => sum + turns, 0)
   }
@@ -41,12 +41,12 @@ export class Whereabouts {
     return this.#threads.get(ordinal)
   }
 
-  /** The latest of that name: its predecessor may still be ending. */
+  /** The newest thread with this name. Its predecessor may still be stopping. */
   named(name: string): ThreadHandle | undefined {
     return this.#byName.get(name)
   }
 
-  /** Without those that are ending while a successor runs, and those without power. */
+  /** Excludes threads that are powered off, and stopping threads that already have a successor. */
   get latest(): readonly ThreadHandle[] {
     return [...this.#byName.values()].filter(handle => !this.hasNoPower(handle))
   }
@@ -78,12 +78,12 @@ export class Whereabouts {
     return this.#places.get(actor)
   }
 
-  /** Undefined: it does not run. */
+  /** Returns undefined if the actor is not running. */
   threadOf(actor: string): string | undefined {
     return this.#silent.has(actor) ? undefined : this.#places.get(actor)?.name
   }
 
-  /** The same list until an actor comes or goes. */
+  /** Returns the same array until an actor starts or exits. */
   get parts(): readonly Part[] {
     this.#parts ??= this.threads.flatMap(({ name: thread, actors }) =>
       [...actors].map(([address, placed]) => ({ address, thread, ...placed }))
@@ -115,7 +115,7 @@ export class Whereabouts {
     this.#starts.set(address, (this.#starts.get(address) ?? 0) + 1)
   }
 
-  /** False: it runs elsewhere by now. */
+  /** Returns false if the actor now runs in another thread. */
   forget(handle: ThreadHandle, address: string): boolean {
     this.#parts = undefined
     const placed = handle.actors.get(address)

@@ -19,16 +19,16 @@ export interface TraceSetup {
   readonly beganMs: number
 }
 
-/** How far somebody has read. */
+/** How far a reader has got in the trace. */
 export interface Progress {
   readonly thread: number
   readonly state: number
 }
 
 export interface Recollection {
-  /** By the clock of the trace. */
+  /** On the trace's clock. */
   readonly nowUs: number
-  /** Those that began since. */
+  /** The threads that have started since the reader's progress. */
   readonly threads: readonly Remembered[]
   readonly states: readonly TraceRecord[]
   readonly progress: Progress
@@ -54,7 +54,7 @@ export class Archive {
     this.nowUs = nowUs
   }
 
-  /** Where that thread is to note what happens. */
+  /** The shared memory in which this thread records its events. */
   memoryFor(ordinal: number, name: string): SharedArrayBuffer {
     const memory = new SharedArrayBuffer(memoryBytes)
     this.#threads.set(ordinal, { ordinal, name, memory })
@@ -89,7 +89,7 @@ export class Archive {
     for (const address of actors) this.ended(address, reason, this.nowUs())
   }
 
-  /** Those of the dead will not come back. That reason replaces the one of their death. */
+  /** Records that the matching dead actors will not restart. This reason replaces the reason for their death. */
   retired(isMeant: (address: string) => boolean, reason: string): void {
     const last = new Map<string, ActorRecord>()
     for (const record of [...this.#old.values(), ...this.#states])
@@ -117,7 +117,7 @@ export class Archive {
     this.#tell({ what: 'clock', atUs: this.nowUs(), clusterMs: clock.nowMs(), scale: clock.scale })
   }
 
-  /** At first, with a progress of zeros, everything. */
+  /** Returns everything if the progress is all zeros. */
   since({ thread, state }: Progress): Recollection {
     const threads = [...this.#threads.values()].filter(({ ordinal }) => ordinal > thread)
     const old = state < this.#forgotten ? [...this.#old.values()] : []

@@ -9,13 +9,13 @@ import { binaryOfBase64 } from '../../../../runtime/std/index.js'
 import { Fields } from '../../../object/index.js'
 import type { KmsSettings } from './kms.js'
 
-/** One key of a provider, or none: `identity` stores objects as they are. */
+/** One key of an encryption provider. `identity` has no key and stores objects unencrypted. */
 export interface Provider {
-  /** What a value begins with that was written so; '' for `identity`. */
+  /** The prefix of the values that this provider writes. It is '' for `identity`. */
   readonly prefix: string
   readonly cipher?: Cipher
   readonly secret?: string
-  /** Who keeps the key, if it does not stand in the file. */
+  /** The KMS plugin that holds the key, if the key is not in the file. */
   readonly service?: KmsSettings
 }
 
@@ -29,7 +29,7 @@ export type EncryptedResources = readonly EncryptedResource[]
 
 export interface EncryptionSettings {
   readonly sealings: EncryptedResources
-  /** Its path; absent: it is not read again. */
+  /** The configuration file's path. If absent, the file is not reloaded. */
   readonly file?: string
 }
 

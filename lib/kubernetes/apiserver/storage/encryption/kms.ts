@@ -22,10 +22,10 @@ import {
   seedType
 } from './kms-envelope.js'
 
-/** As the file names it. */
+/** A KMS plugin's settings from the encryption configuration. */
 export interface KmsSettings {
   readonly name: string
-  /** The file of its Unix socket, or `@name`. */
+  /** The path of the plugin's Unix socket, or `@name`. */
   readonly socket: string
   readonly timeoutMs: number
 }
