@@ -51,7 +51,7 @@ export class LastingDirectory {
   /** Makes it with these files, unless it is there. */
   async open(first: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<OpenedVolume> {
     if (fs.existsSync(this.#index))
-      throw new Error(`a cluster without --runtime runc made this volume. Move ${this.#index} away to use its files, which are then root's`)
+      throw new Error(`this volume was created without --runtime runc. Move ${this.#index} away to use its files, which root will own`)
     const was = fs.existsSync(this.path) ? 'there' : fs.existsSync(this.#mark) ? 'lost' : 'new'
     if (was !== 'there') await this.#make(first)
     if (!fs.existsSync(this.#mark)) {

@@ -17,7 +17,7 @@ export function confineLinks(given: string): void {
   const directory = fs.realpathSync(given)
   if (fs.existsSync(confinementOf(directory))) return
   const link = linkOut(directory)
-  if (link !== undefined) throw new Error(`its link ${path.relative(directory, link)} may lead out of it`)
+  if (link !== undefined) throw new Error(`its symlink ${path.relative(directory, link)} may point outside it`)
   fs.writeFileSync(confinementOf(directory), '')
 }
 

@@ -32,7 +32,7 @@ export class HostPorts {
     for (const { protocol, containerPort, hostPort, hostIP = '' } of hostNetwork ? [] : portMappings) {
       const unserved = (why: string) =>
         events.push({ type: 'Warning', reason: 'HostPortNotServed', message: `Host port ${hostPort}: ${why}` })
-      if (protocol === 'SCTP') unserved('kabuki does not pass on SCTP')
+      if (protocol === 'SCTP') unserved('kabuki does not forward SCTP')
       for (const address of protocol === 'SCTP' ? [] : hostPortAddresses(node, hostIP)) {
         const listener = { transport: protocol === 'UDP' ? 'UDP' : 'TCP', address, port: hostPort } as const
         if (this.#mappings.get(keyOf(listener))?.uid === pod.uid) continue

@@ -55,8 +55,8 @@ export function refusalToRun(program: ProgramImage, asked: Asked): string | unde
   const { command, env, allowArgs } = program
   const argv = argvOfProgram(program, asked)
   const refusal = (what: string, way: string): string =>
-    `image "${asked.image}" is a program of the host, and ${what}: remove that from the pod, or add the image again with ${way}`
-  if (command.some((word, index) => argv[index] !== word)) return refusal('runs no other command', '--trust-pods')
+    `image "${asked.image}" is a host program, and ${what}: remove that from the pod, or add the image again with ${way}`
+  if (command.some((word, index) => argv[index] !== word)) return refusal('cannot run another command', '--trust-pods')
   const [first = '', script = '-'] = command
   const passesArgsOn = interpreters.test(first) && /^[^-+]/.test(script) && script !== 'inspect' // `node inspect` is a debugger.
   if (argv.length > command.length && !allowArgs && !passesArgsOn) return refusal('takes no args', '--allow-args')

@@ -49,14 +49,14 @@ export const isDigest = (text: unknown): text is string =>
 /** Told apart by their fields, since `mediaType` is optional. An index keeps only the entries that are manifests. */
 export function manifestOf(text: string): Manifest {
   const { schemaversion, manifests, config, layers } = fieldsOf(objectIn(text, 'the manifest'))
-  if (schemaversion === 1) throw new Error('Docker’s manifests of schema 1 are no longer supported: build and push the image again')
+  if (schemaversion === 1) throw new Error('Docker schema 1 manifests are no longer supported: build and push the image again')
   // Both at once would be one digest for two images (CVE-2021-41190).
   if (schemaversion !== 2 || Array.isArray(manifests) === (config != null)) throw new Error('the manifest is neither an index nor an image')
   if (Array.isArray(manifests))
     return { kind: 'index', manifests: manifests.filter(one => manifestTypes.includes(one?.mediaType)).map(descriptorOf) }
   const image = { config: descriptorOf(config), layers: listOf(layers).map(descriptorOf) }
   const other = configType.test(image.config.mediaType) ? image.layers.find(one => !layerType.test(one.mediaType)) : image.config
-  if (other !== undefined) throw new Error(`it is no image that can be run: it holds the media type ${JSON.stringify(other.mediaType)}`)
+  if (other !== undefined) throw new Error(`it is not a runnable image: it contains the media type ${JSON.stringify(other.mediaType)}`)
   if (image.config.size > configBytesMax) throw new Error(`its configuration is larger than ${configBytesMax >> 20} MiB`)
   return { kind: 'image', ...image }
 }
@@ -64,7 +64,7 @@ export function manifestOf(text: string): Manifest {
 export function configOf(text: string, layerCount: number): { config: ImageConfig; platform: Platform; diffIds: readonly string[] } {
   const whole = fieldsOf(objectIn(text, 'the image’s configuration'))
   const diffIds = listOf(fieldsOf(whole.rootfs).diff_ids)
-  if (!diffIds.every(isDigest)) throw new Error('a diff_id of the image is no digest')
+  if (!diffIds.every(isDigest)) throw new Error('the image has a diff_id that is not a digest')
   if (diffIds.length !== layerCount) throw new Error('mismatched image rootfs and manifest layers')
   if (layerCount > layersMax) throw new Error(`it has more than ${layersMax} layers`)
   const { user, env, entrypoint, cmd, workingdir, stopsignal, volumes } = fieldsOf(whole.config)
@@ -82,7 +82,7 @@ export function configOf(text: string, layerCount: number): { config: ImageConfi
 
 function descriptorOf(value: unknown): Descriptor {
   const { mediatype, digest, size, platform, annotations } = fieldsOf(value)
-  if (!isDigest(digest)) throw new Error('a descriptor has no digest of SHA-256 or SHA-512')
+  if (!isDigest(digest)) throw new Error('a descriptor has no SHA-256 or SHA-512 digest')
   if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0) throw new Error(`the descriptor of ${digest} has no size`)
   return {
     mediaType: textOf(mediatype).slice(0, 255),
@@ -116,11 +116,11 @@ export const fieldsOf = (value: unknown): Record<string, unknown> =>
   Object.fromEntries(Object.entries(typeof value === 'object' ? (value ?? {}) : {}).map(([name, field]) => [name.toLowerCase(), field]))
 
 function listOf(value: unknown): readonly unknown[] {
-  if (value != null && !Array.isArray(value)) throw new Error('the image has something else where a list belongs')
+  if (value != null && !Array.isArray(value)) throw new Error('the image metadata has a field that must be a list but is not')
   return value ?? []
 }
 
 function textOf(value: unknown): string {
-  if (value != null && typeof value !== 'string') throw new Error('the image has something else where a string belongs')
+  if (value != null && typeof value !== 'string') throw new Error('the image metadata has a field that must be a string but is not')
   return value ?? ''
 }

@@ -123,7 +123,7 @@ function eventsOf({ config, user, ids, sandbox }: SpecInputs): readonly RuntimeE
   }
   if (ids.uids === 1 && (user.uid !== 0 || user.gid !== 0 || (config.runAs.groups ?? []).length > 0)) {
     const message =
-      `Container ${config.name} runs as 0:0, not as ${user.uid}:${user.gid} with its groups: the cluster has a single id. ` +
+      `Container ${config.name} runs as 0:0, not as ${user.uid}:${user.gid} with its groups: the cluster has only one user ID. ` +
       'Install newuidmap, and give your user a range in /etc/subuid and /etc/subgid'
     events.push({ type: 'Warning', reason: 'SingleUser', message })
   }

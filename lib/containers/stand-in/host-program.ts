@@ -56,5 +56,5 @@ function unheld({ name, cwd, runAs, limits = {}, readOnlyRootFilesystem, stdin, 
     stdin: stdin === true
   }
   const fields = Object.entries(asked).flatMap(([field, isAsked]) => (isAsked ? [field] : []))
-  return fields.length === 0 ? [] : [`Container ${name} is a program of the host, on which these have no effect: ${fields.join(', ')}`]
+  return fields.length === 0 ? [] : [`Container ${name} is a host program, so these fields have no effect: ${fields.join(', ')}`]
 }

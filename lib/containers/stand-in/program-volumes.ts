@@ -17,9 +17,8 @@ export function* programFolders(
 ): Flow<Readonly<Record<string, string>> | string> {
   const folders: Record<string, string> = {}
   for (const volume of volumes.filter(isWritten)) {
-    const refusal = (why: string): string =>
-      `image "${image}" is a program of the host, and cannot mount "${volume.of ?? volume.name}": ${why}`
-    if (!isPlain(volume)) return refusal('it takes no hostPath, no device and no volume of a CSI driver')
+    const refusal = (why: string): string => `image "${image}" is a host program, and cannot mount "${volume.of ?? volume.name}": ${why}`
+    if (!isPlain(volume)) return refusal('hostPath volumes, devices and CSI volumes are not supported')
     const folder = yield* ask(shell, timeoutMs, 'directoryOf', { volume: shellVolume(volume, false), confinesLinks: !trustPods })
     if (!folder.ok) return refusal(folder.error.detail)
     setOwn(folders, volume.name, folder.value)

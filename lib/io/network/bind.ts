@@ -40,7 +40,7 @@ export async function bind<S extends { close(): unknown }>(
         return { socket, address: place.address, port: got, moved: place.address !== address || (port !== 0 && got !== port) }
       }
       socket.close()
-      throw socketError('overloaded', `the cluster listens on as many ports as it can: ${address}:${port} is one too many`)
+      throw socketError('overloaded', `the cluster has reached its limit of listening ports: cannot add ${address}:${port}`)
     } catch (error) {
       const { code = '' } = error as NodeJS.ErrnoException
       if (index === tries.length - 1 || !unavailable.includes(code)) throw error

@@ -29,7 +29,7 @@ const checking = ({ serverName, commonNames }: Trust, caPem: string) => ({
 function checkCommonName(names: Trust['commonNames'], { subject }: PeerCertificate): Error | undefined {
   const shown = String(subject?.CN ?? '')
   if (names === undefined || names.includes(shown)) return undefined
-  return Object.assign(new Error(`certificate is that of ${JSON.stringify(shown)}, not of ${names[0]}`), { code: nameFault })
+  return Object.assign(new Error(`certificate is for ${JSON.stringify(shown)}, not ${names[0]}`), { code: nameFault })
 }
 
 const nameFault = 'ERR_TLS_CERT_ALTNAME_INVALID'

@@ -8,8 +8,8 @@ export const versionKey = '/registry/kabuki-version'
 /** Returns why data of version `stored` cannot be started as `wanted`, and what to do. The text goes on from the name of the data. */
 export function upgradeRefusal(stored: string, wanted: string): string | undefined {
   const step = minorOf(wanted) - minorOf(stored)
-  const is = `is of Kubernetes ${stored}`
-  if (!kubernetesVersions.some(version => version === stored)) return `${is}, which this kabuki does not have: install a newer kabuki`
+  const is = `is from Kubernetes ${stored}`
+  if (!kubernetesVersions.some(version => version === stored)) return `${is}, which this kabuki does not support: install a newer kabuki`
   if (step < 0)
     return `${is}, and cannot go back to ${wanted}: start it with --kubernetes-version ${stored}, or restore a backup of ${wanted}`
   if (step <= 1) return undefined

@@ -21,7 +21,7 @@ export function parseVersion(given: unknown): KubernetesVersion {
   const version = kubernetesVersions.find(one => one === named)
   if (version !== undefined) return version
   throw new Error(
-    `kabuki has no Kubernetes ${JSON.stringify(String(given).slice(0, 40))}: choose ${kubernetesVersions.join(', ')} or latest`
+    `kabuki does not support Kubernetes ${JSON.stringify(String(given).slice(0, 40))}: choose ${kubernetesVersions.join(', ')} or latest`
   )
 }
 

@@ -51,7 +51,7 @@ const special = [
 export function advertisedFault(address: string, services: readonly string[]): string | undefined {
   const ip = parseIp(address)
   const advice = 'give the IPv4 address by which other machines reach this one'
-  if (ip === undefined) return `it is no IP address: ${advice}`
+  if (ip === undefined) return `it is not an IP address: ${advice}`
   if (!isFour(ip) || address.includes(':')) return `a cluster on several machines has no IPv6 addresses: ${advice}`
   const kind = special.find(([range]) => isInRange(rangeOf(range), ip))
   if (kind !== undefined) return `it is ${kind[1]}: ${advice}`

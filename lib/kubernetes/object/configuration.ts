@@ -73,7 +73,7 @@ export class Fields {
   text(name: string, choices?: readonly string[]): string {
     const value = this.raw(name)
     if (value === undefined) return ''
-    if (typeof value !== 'string') this.fault(name, 'must be text')
+    if (typeof value !== 'string') this.fault(name, 'must be a string')
     else if (choices !== undefined && !choices.includes(value)) this.fault(name, `must be ${choices.join(' or ')}`)
     else return value
     return ''
@@ -91,7 +91,7 @@ export class Fields {
   texts(name: string): string[] {
     const values = this.#list(name)
     if (values.every(value => typeof value === 'string')) return values as string[]
-    this.fault(name, 'must be a list of texts')
+    this.fault(name, 'must be a list of strings')
     return []
   }
 

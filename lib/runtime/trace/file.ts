@@ -111,7 +111,7 @@ export class TraceReader {
   /** To be called when nothing more comes: the rest, which may lack its line end. */
   end(): TraceRecord[] {
     const last = this.#rest.trim() === '' ? [] : this.#line(this.#rest)
-    if (this.head === undefined) throw new TraceError('this is no trace: it is empty')
+    if (this.head === undefined) throw new TraceError('this is not a trace: it is empty')
     return last
   }
 
@@ -128,10 +128,10 @@ export class TraceReader {
     if (messages !== undefined) return messages
     const form =
       isFields(value) && typeof value.what === 'string' && Object.hasOwn(forms, value.what) && forms[value.what as keyof typeof forms]
-    if (!form || !isFields(value) || !isTime(value.atUs)) throw this.#damaged('is no record of a trace')
-    for (const [name, kind] of Object.entries(form)) if (!has(value[name], kind)) throw this.#damaged(`has no ${name} that makes sense`)
+    if (!form || !isFields(value) || !isTime(value.atUs)) throw this.#damaged('is not a trace record')
+    for (const [name, kind] of Object.entries(form)) if (!has(value[name], kind)) throw this.#damaged(`has no valid ${name}`)
     for (const [name, kind] of Object.entries(options))
-      if (value[name] !== undefined && !has(value[name], kind)) throw this.#damaged(`has a ${name} that makes no sense`)
+      if (value[name] !== undefined && !has(value[name], kind)) throw this.#damaged(`has an invalid ${name}`)
     return [value as unknown as TraceRecord]
   }
 
@@ -140,7 +140,7 @@ export class TraceReader {
       return JSON.parse(text)
     } catch {
       if (this.head === undefined) throw noTrace()
-      throw this.#damaged('is not whole')
+      throw this.#damaged('is incomplete')
     }
   }
 
@@ -149,12 +149,12 @@ export class TraceReader {
   }
 }
 
-const noTrace = (): TraceError => new TraceError('this is no trace: `kabuki trace save` and `kabuki sim --trace` write one')
+const noTrace = (): TraceError => new TraceError('this is not a trace: `kabuki trace save` and `kabuki sim --trace` write one')
 
 function headOf(value: unknown): TraceHead {
   if (!isFields(value) || value.what !== 'trace' || !isNumber(value.version)) throw noTrace()
   if (value.version > traceVersion)
-    throw new TraceError(`this trace was written by a later kabuki (form ${value.version}, here ${traceVersion}): open it with that one`)
+    throw new TraceError(`this trace was written by a newer kabuki (format ${value.version}, not ${traceVersion}): upgrade to open it`)
   const isKnown = value.version >= 1 && (value.source === 'simulator' || value.source === 'cluster')
   const isWhole = isText(value.title) && isNumber(value.beganMs) && isAbsentOr(isSpan, value.shown)
   if (!isKnown || !isWhole) throw new TraceError('the first line is damaged; save the trace again')

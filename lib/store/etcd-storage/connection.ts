@@ -147,7 +147,7 @@ export class EtcdConnection {
     try {
       return this.codec.decode<T & object>(name, bytes)
     } catch (error) {
-      return doubt('unavailable', `what etcd answered cannot be read: ${String(error)}`)
+      return doubt('unavailable', `cannot decode etcd's response: ${String(error)}`)
     }
   }
 

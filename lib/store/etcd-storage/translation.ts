@@ -150,7 +150,7 @@ export class Translation {
       const { succeeded, responses } = responseTxn
       return { type: 'txn', succeeded, results: responses.map(response => this.#result(response)) }
     }
-    if (responsePut === undefined) throw new Error('etcd answered an operation in a way that is not known')
+    if (responsePut === undefined) throw new Error('etcd returned an unknown response type for an operation')
     const [prev] = responsePut.prevKv === undefined ? [] : this.#keyValue(responsePut.prevKv)
     return prev === undefined ? { type: 'put' } : { type: 'put', prev }
   }

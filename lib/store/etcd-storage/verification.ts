@@ -44,15 +44,16 @@ export function* verify(endpoint: string, call: Call, { prefix, clusterId, histo
   const read = yield* call<EtcdRangeResponse>(etcdMethods.range, { key: prefix.healthKey, keysOnly: true })
   if (!read.ok) return isDenial(read.error) ? denied(endpoint, 'read', prefix, read.error) : troubleOf(endpoint, read.error)
   const { header } = read.value
-  if (header === undefined) return unusable('unfit', 'it does not say which cluster it is of')
-  if (clusterId !== undefined && header.clusterId !== clusterId) return unusable('other', 'it is of another cluster')
+  if (header === undefined) return unusable('unfit', 'it does not report its cluster ID')
+  if (clusterId !== undefined && header.clusterId !== clusterId) return unusable('other', 'it belongs to another cluster')
   if (header.revision < revision) return { kind: 'restored', problem: `its revision went back from ${revision} to ${header.revision}` }
   if (lastEvent !== undefined) {
     const { key, modRevision } = lastEvent.kv
     const again = yield* call<EtcdRangeResponse>(etcdMethods.range, { key, revision: modRevision })
     // If that revision is compacted, watches are refused and their owners read everything anew.
     if (!again.ok && refusalOf(again.error).code !== 'compacted') return troubleOf(endpoint, again.error)
-    if (again.ok && !agrees(lastEvent, again.value)) return { kind: 'restored', problem: `its revision ${modRevision} is not what it was` }
+    if (again.ok && !agrees(lastEvent, again.value))
+      return { kind: 'restored', problem: `its revision ${modRevision} has different content now` }
   }
   return { clusterId: header.clusterId, version }
 }
@@ -81,7 +82,7 @@ const isDenial = (error: Failure): boolean => refusalOf(error).code === 'denied'
 const denied = (endpoint: string, what: 'read' | 'write', { all }: KeyPrefix, { detail }: Failure): Trouble => ({
   kind: 'unfit',
   isDenied: true,
-  problem: `etcd at ${endpoint} does not let us ${what} the keys under ${all.key}: ${detail}. Grant readwrite on that prefix to the user of --etcd-certfile`
+  problem: `etcd at ${endpoint} denies ${what} access to the keys under ${all.key}: ${detail}. Grant readwrite on that prefix to the user of --etcd-certfile`
 })
 
 function troubleOf(endpoint: string, error: Failure): Trouble {
@@ -89,18 +90,18 @@ function troubleOf(endpoint: string, error: Failure): Trouble {
   const at = `etcd at ${endpoint}`
   switch (refusalOf(error).code) {
     case 'no leader':
-      return { kind: 'busy', problem: `${at} knows no leader: see that a majority of its members runs` }
+      return { kind: 'busy', problem: `${at} has no leader: check that a majority of its members is running` }
     case 'no space':
-      return { kind: 'unfit', problem: `${at} is over its quota and takes no writes: compact and defragment it, then disarm its alarm` }
+      return { kind: 'unfit', problem: `${at} is over its quota and rejects writes: compact and defragment it, then disarm its alarm` }
     case 'corrupt':
       return { kind: 'unfit', problem: `${at} has the alarm CORRUPT: replace the member that \`etcdctl alarm list\` names` }
   }
   if (isOfTls(error))
     return {
       kind: 'unfit',
-      problem: `the certificates and etcd do not fit at ${endpoint}: ${code} ${detail}. Check --etcd-cafile and --etcd-certfile`
+      problem: `the certificates do not work with etcd at ${endpoint}: ${code} ${detail}. Check --etcd-cafile and --etcd-certfile`
     }
   if (!error.definite && (isSilence(error) || detail.startsWith('etcdserver:')))
-    return { kind: 'busy', problem: `${at} does not answer (${detail}): see that a majority of its members runs` }
+    return { kind: 'busy', problem: `${at} does not respond (${detail}): check that a majority of its members is running` }
   return { kind: 'absent', problem: `cannot reach ${at}: ${code} ${detail}. Start it, or correct --etcd-servers` }
 }

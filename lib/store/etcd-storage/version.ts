@@ -28,7 +28,7 @@ type Triple = readonly [number, number, number]
 /** Why that version cannot be used. */
 export function misfitOfVersion(version: string): string | undefined {
   const triple = tripleOf(version)
-  if (triple === undefined) return `it calls its version ${JSON.stringify(version)}`
+  if (triple === undefined) return `it reports the unrecognized version ${JSON.stringify(version)}`
   return isBelow(triple, oldest) ? `it is version ${version}, and at least ${oldest.join('.')} is needed` : undefined
 }
 

@@ -14,7 +14,7 @@ const isLeaseId = (id: number): boolean => id > 0 && Number.isSafeInteger(id)
 const unknownLease = new Fault(faults.leaseNotFound)
 const idTooLong = new Fault({
   code: grpcCodes.invalidArgument,
-  text: 'the id of a lease is a positive number of at most 53 bits here; 0: the server chooses'
+  text: 'a lease ID must be a positive number of at most 53 bits, or 0 to let the server choose'
 })
 
 export const lease: Readonly<Record<string, Unary>> = {

@@ -48,7 +48,7 @@ export function stateOfStopped(
   const lacking = counted.find(voters => voters.filter(voter => whole.has(voter)).length < majority(voters.length))
   if (lacking === undefined) return { content }
   const causes = lacking.filter(voter => !whole.has(voter)).map(voter => `${voter}: ${losses.get(voter) ?? 'its files are missing'}`)
-  return { content, loss: `only ${lacking.length - causes.length} of ${lacking.length} members can be read whole (${causes.join('; ')})` }
+  return { content, loss: `only ${lacking.length - causes.length} of ${lacking.length} members are fully readable (${causes.join('; ')})` }
 }
 
 const isLater = ({ header: a }: SnapshotContent, { header: b }: SnapshotContent): boolean =>
@@ -65,7 +65,7 @@ function stateOfMember(clusterId: string, founders: readonly string[], memberId:
   const recovery = new Recovery({ clusterId, memberId })
   for (const segment of disk.segments) recovery.add(segment)
   const [log, checked] = [recovery.finish(), recovery.finish(disk.mark)]
-  if (log.verdict === 'foreign') return unreadable(`segment ${log.sequence} is not this member's: ${log.reason}`)
+  if (log.verdict === 'foreign') return unreadable(`segment ${log.sequence} does not belong to this member: ${log.reason}`)
   if (log.verdict === 'damaged') return unreadable(lossOf(log))
   const { snapshot, entries } = log
   const loss = checked.verdict === 'damaged' ? { loss: lossOf(checked) } : {}

@@ -28,7 +28,7 @@ export function* begin(ctx: MemberContext, args: RecoveryArgs, lost: () => void,
   const log = yield* readLog(ctx, segments, identity, mark)
   if (typeof log === 'string') return log
   if (log.verdict === 'foreign')
-    return `segment ${log.sequence} of the log is not this member's: ${log.reason}. Nothing was changed: start it with its own cluster.json, and with the kabuki that wrote it or a later one`
+    return `log segment ${log.sequence} does not belong to this member: ${log.reason}. Nothing was changed: start it with its own cluster.json, and with the kabuki that wrote it or a later one`
   if (log.verdict === 'damaged') {
     const { sequence, offset, reason } = log
     ctx.log('log damaged', { segment: sequence, offset, reason, next: 'rejoins from the other members' })

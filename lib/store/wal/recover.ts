@@ -183,8 +183,8 @@ function withoutHeaderAlone(scan: Scan): void {
 function foreignness(header: SegmentHeader, identity: WalIdentity | undefined): string | undefined {
   const { version, clusterId, memberId } = header
   if (version > formatVersion) return `it has format version ${version}, this program reads versions up to ${formatVersion}`
-  if (identity !== undefined && clusterId !== identity.clusterId) return `it is of cluster ${clusterId}, not of ${identity.clusterId}`
-  if (identity !== undefined && memberId !== identity.memberId) return `it is of member ${memberId}, not of ${identity.memberId}`
+  if (identity !== undefined && clusterId !== identity.clusterId) return `it belongs to cluster ${clusterId}, not ${identity.clusterId}`
+  if (identity !== undefined && memberId !== identity.memberId) return `it belongs to member ${memberId}, not ${identity.memberId}`
   return undefined
 }
 

@@ -265,10 +265,10 @@ t.test('damage is refused with what to do, and nothing is changed', async t => {
   const top = t.testdir()
   const edit = (file: string, change: (bytes: Buffer) => Uint8Array): void => fs.writeFileSync(file, change(fs.readFileSync(file)))
   const rows: readonly (readonly [damage: (index: string, directory: string) => void, said: RegExp])[] = [
-    [index => edit(index, bytes => bytes.subarray(0, -100)), /is damaged: it has 65436 bytes instead of 65536\. Put back a copy, or move/],
-    [index => edit(index, bytes => bytes.subarray(0, 0)), /is damaged: it was cut/],
+    [index => edit(index, bytes => bytes.subarray(0, -100)), /is damaged: it has 65436 bytes instead of 65536\. Restore a copy, or move/],
+    [index => edit(index, bytes => bytes.subarray(0, 0)), /is damaged: it is truncated/],
     [index => edit(index, bytes => bytes.fill('X', 60, 61)), /is damaged: the checksum of line 2 is wrong/],
-    [index => edit(index, bytes => bytes.fill('X', 50_000, 50_001)), /is damaged: it has other bytes behind its last line/],
+    [index => edit(index, bytes => bytes.fill('X', 50_000, 50_001)), /is damaged: it has extra bytes after its last line/],
     [index => edit(index, bytes => bytes.fill('3', 14, 15)), /has format 3: use the later release/],
     [index => fs.rmSync(index), /damaged: .*volume-\w+ is missing/],
     [(_, directory) => fs.rmSync(directory, { recursive: true }), /damaged: .*claim-\w+ is missing/]
@@ -335,7 +335,7 @@ t.test('a volume of the first format is migrated', async t => {
   ]
   for (const [number, damaged] of [...cuts, ...wrong.map(one => pack(one))].entries()) {
     const folder = written(`damaged-${number}`, damaged)
-    await t.rejects(open(folder), /is damaged: .* Put back a copy/)
+    await t.rejects(open(folder), /is damaged: .* Restore a copy/)
     t.strictSame(fs.readdirSync(folder), [path.basename(index)])
   }
 })

@@ -82,7 +82,7 @@ t.test('zstd in several frames', { skip: skip || (spawnSync('zstd', ['-V']).stat
   t.ok(fs.readFileSync(`${(await unpacked(t, layers, {}, frames)).root}/f`).equals(body))
   await t.rejects(
     unpacked(t, layers, {}, tar => zstd(tar, '--long=27')),
-    /a window over 32 MiB/
+    /the window exceeds 32 MiB/
   )
 })
 
@@ -95,7 +95,7 @@ t.test('bad images are refused, and nothing is written', { skip }, async t => {
     [[[tarOf(`l => ${up}outside`)]], /leads out of the image/],
     [[[tarOf(`l -> ${up}`), tarOf('l/outside')]], /through a link that leads out/],
     [[[tarOf(`l -> ${up}`, 'm => l', 'm/.wh.outside')]], /through a link that leads out/],
-    [[[tarOf(`l -> ${home}`, 'h => l/outside')]], /is no directory/],
+    [[[tarOf(`l -> ${home}`, 'h => l/outside')]], /is not a directory/],
     [[[tarOf('l -> l', 'l/f')]], /too many links/],
     [[[tarOf('a/.wh...')]], /invalid whiteout name/],
     [[[tarOf({ name: 'zeros', body: Buffer.alloc(2 ** 21) })]], /the limit for an image/],
@@ -133,10 +133,10 @@ t.test('archives of Docker and OCI', { skip }, async t => {
   t.hasStrict(store.status('mine:2'), { id, imageRef: id, config: { cmd: ['sh'] } })
   await t.rejects(names(saved(null)), /has no name/)
   await t.rejects(names(layoutOf(imageOf([]), 'latest')), /has no name/)
-  await t.rejects(names(saved([`nginx@${digestOf('')}`])), /is no name of an image/)
+  await t.rejects(names(saved([`nginx@${digestOf('')}`])), /is not a valid image name/)
   await t.rejects(names(saved(['a:1'], `${config} `)), /unexpected commit digest/)
-  await t.rejects(names(saved(['a:1']).subarray(0, 2000)), /cut short/)
-  for (const archive of [Buffer.alloc(0), Buffer.from('text'), tarOf('bin/sh')]) await t.rejects(names(archive), /no archive of images/)
+  await t.rejects(names(saved(['a:1']).subarray(0, 2000)), /it is truncated/)
+  for (const archive of [Buffer.alloc(0), Buffer.from('text'), tarOf('bin/sh')]) await t.rejects(names(archive), /not an image archive/)
 })
 
 t.test('an image goes with its last name, but not from under a container', { skip }, async t => {

@@ -60,7 +60,7 @@ t.test('agnhost says and ends', async t => {
     ['connect hello', /^UNKNOWN: /, 1],
     ['logs-generator -t 0 -d 1s', 'Invalid total number of lines: 0', 255],
     ['netexec --sctp-port 1', /not supported/, 1],
-    ['nonsense', /unknown command "nonsense" for "app": this stand-in knows audit-proxy, connect, /, 1]
+    ['nonsense', /unknown command "nonsense" for "app": this stand-in supports audit-proxy, connect, /, 1]
   ]
   for (const [args, out, code] of cases) {
     const { seen } = play(agnhost, undefined, args.split(' '), conf)

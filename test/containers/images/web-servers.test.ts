@@ -126,7 +126,7 @@ t.test('nginx refuses at its start what it cannot do', async t => {
     'server { deny 1.2.3; }': 'invalid parameter "1.2.3" in',
     'server { listen 80 }': 'unexpected "}" in',
     'server { listen 80;': 'unexpected end of file, expecting "}" in',
-    'server { location / { auth_basic "staff"; } }': "kabuki's stand-in for nginx asks for no passwords",
+    'server { location / { auth_basic "staff"; } }': "kabuki's stand-in for nginx does not support passwords",
     'listen 80;': '"listen" directive is not allowed here in',
     'server { return 200 $nothing; }': 'unknown "nothing" variable in',
     'server { location / { proxy_pass http://absent; } }': 'host not found in upstream "absent" in /etc/nginx/conf.d/default.conf:1',

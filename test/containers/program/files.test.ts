@@ -32,11 +32,11 @@ t.test('no mount leaves the root', async t => {
   const { files, root } = mounted(folder, [{ path: '/../home', volume: 'settings' }])
   t.ok(existsSync(path.join(root, 'home/a')))
   t.strictSame(readdirSync(files.variables.HOME as string), [])
-  t.throws(() => mounted(folder, [{ path: '/..', volume: 'settings' }]), /no mount at/)
+  t.throws(() => mounted(folder, [{ path: '/..', volume: 'settings' }]), /cannot have a mount at/)
   const nested = [
     { path: '/data', volume: 'data' },
     { path: '/data/x', volume: 'settings' }
   ]
-  t.throws(() => mounted(folder, nested), /no mount at \/data\/x/)
+  t.throws(() => mounted(folder, nested), /cannot have a mount at \/data\/x/)
   t.strictSame(readdirSync(path.join(folder, 'data')), [])
 })

@@ -94,14 +94,14 @@ t.test('documents that are no image are refused', async t => {
   const cases = [
     [{ schemaVersion: 1 }, /schema 1/],
     [{ config, layers: [], manifests: [] }, /neither an index nor an image/],
-    [{ config: { ...config, mediaType: 'application/vnd.cncf.helm.config.v1+json' } }, /no image that can be run.*helm/],
-    [{ config, layers: [{ ...layer, mediaType: `${layer.mediaType}+encrypted` }] }, /no image that can be run/],
-    [{ config, layers: [{ ...layer, digest: 'sha256:../../x' }] }, /no digest/],
+    [{ config: { ...config, mediaType: 'application/vnd.cncf.helm.config.v1+json' } }, /not a runnable image.*helm/],
+    [{ config, layers: [{ ...layer, mediaType: `${layer.mediaType}+encrypted` }] }, /not a runnable image/],
+    [{ config, layers: [{ ...layer, digest: 'sha256:../../x' }] }, /no SHA-256 or SHA-512 digest/],
     [{ config, layers: [{ ...layer, size: -1 }] }, /no size/]
   ] as const
   for (const [fields, error] of cases) t.throws(() => manifestOf(JSON.stringify({ schemaVersion: 2, ...fields })), error)
   t.throws(() => configOf('{"rootfs": {"diff_ids": []}}', 1), /mismatched image rootfs and manifest layers/)
-  t.throws(() => configOf('{"config": {"Cmd": "sh"}}', 0), /where a list belongs/)
+  t.throws(() => configOf('{"config": {"Cmd": "sh"}}', 0), /must be a list/)
   t.strictSame(configOf('{"config": {"Cmd": null, "Volumes": {"/data": {}}}}', 0).config.volumes, ['/data'])
   t.equal(parseImage('a.example:1:x/y'), undefined)
   t.equal(parseImage('[::1]:5000/y')?.repository, '[::1]:5000/y')
@@ -132,7 +132,7 @@ t.test('endpoints', async t => {
   for (const from of ['r.example', 'localhost:5000'].flatMap(registry => endpointsOf(registry, env))) {
     for (const url of ['https://cdn.example/x', 'http://lan.example:5000/x']) t.ok(checkTarget(new URL(url), from, env))
     for (const url of ['http://r.example', 'http://localhost:1', 'https://0x7f.1', 'https://[::ffff:127.0.0.1]', 'https://0', 'file:///x'])
-      t.throws(() => checkTarget(new URL(url), from, env), /the registry leads to/, url)
+      t.throws(() => checkTarget(new URL(url), from, env), /the registry points to/, url)
   }
 })
 
@@ -142,5 +142,5 @@ t.test('proxies', async t => {
   for (const host of direct) t.equal(proxyFor(new URL(`https://${host}`), env), undefined, host)
   for (const host of ['xa.example', 'b.example', 'd.example']) t.equal(proxyFor(new URL(`https://${host}`), env)?.port, '3128', host)
   t.equal(proxyFor(new URL('http://e.example'), env), undefined)
-  t.throws(() => proxyFor(new URL('https://e.example'), { HTTPS_PROXY: 'socks5://p' }), /HTTPS_PROXY is no URL that begins with http/)
+  t.throws(() => proxyFor(new URL('https://e.example'), { HTTPS_PROXY: 'socks5://p' }), /HTTPS_PROXY must be a URL that begins with http/)
 })

@@ -143,7 +143,7 @@ t.test('projected files are replaced behind one link', { skip }, async t => {
 
 t.test('owners that the namespace has no id for', async t => {
   const volume = { name: 'a', files: {}, kept: true, group: 70_000 }
-  t.throws(() => withMappedOwners(volume, { kind: 'subordinate', uids: 65_537, gids: 65_537 }), /fsGroup 70000 is beyond .*subgid/)
+  t.throws(() => withMappedOwners(volume, { kind: 'subordinate', uids: 65_537, gids: 65_537 }), /fsGroup 70000 is outside .*subgid/)
   t.equal(withMappedOwners(volume, { kind: 'single', uids: 1, gids: 1 }).group, undefined)
 })
 

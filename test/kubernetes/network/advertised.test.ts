@@ -41,7 +41,7 @@ t.test('which addresses can be advertised', async t => {
     ['224.0.0.1', /multicast/],
     ['::', /no IPv6/],
     ['::ffff:192.168.1.5', /no IPv6/],
-    ['', /no IP address/],
+    ['', /not an IP address/],
     ['192.168.1.5', /no IPv6/, '10.96.0.0/16,fd00::/112'],
     ['192.168.1.5', /overlaps/, '10.200.0.0/16']
   ]

@@ -18,7 +18,7 @@ t.test('what is wrong, not built or not known is refused with its path', async t
   const extender = (more: object): object => ({ extenders: [one(more)] })
   const aUrl = 'must be a URL, such as http://127.0.0.1:8888/scheduler'
   const notExtended = 'is an invalid extended resource name'
-  const notRead = 'is read by the command alone: put it into caData'
+  const notRead = 'is read only by the kabuki command: put it into caData'
   const args = (name: string, its: object): object => profile({ pluginConfig: [{ name, args: its }] })
   const rows: [string, unknown, string][] = [
     ['no map', [], 'it: must be a map; apiVersion: must be kubescheduler.config.k8s.io/v1; kind: must be KubeSchedulerConfiguration'],
@@ -57,7 +57,7 @@ t.test('what is wrong, not built or not known is refused with its path', async t
     [
       'a point it has no part in',
       profile({ plugins: { score: { enabled: [{ name: 'NodeName' }] } } }),
-      'profiles[0].plugins.score.enabled[0].name: NodeName has no part in score'
+      'profiles[0].plugins.score.enabled[0].name: NodeName does not implement score'
     ],
     ['a point', profile({ plugins: { filters: {} } }), 'profiles[0].plugins.filters: is not known'],
     [

@@ -75,22 +75,22 @@ for (let depth = 0; depth < 1_000; depth++) deep = [deep]
 t.test('what is no whole trace is refused, with what to do', async t => {
   const later = traceLine({ ...head, version: traceVersion + 1 })
   const rows: [string, RegExp][] = [
-    ['', /no trace: it is empty/],
-    ['\n\n', /no trace: it is empty/],
-    ['hello', /no trace: `kabuki trace save`/],
-    ['{"a":1}\n', /no trace: `kabuki trace save`/],
-    [text.slice(text.indexOf('\n') + 1), /no trace/],
-    [later, /written by a later kabuki \(form 3, here 2\): open it with that one/],
+    ['', /not a trace: it is empty/],
+    ['\n\n', /not a trace: it is empty/],
+    ['hello', /not a trace: `kabuki trace save`/],
+    ['{"a":1}\n', /not a trace: `kabuki trace save`/],
+    [text.slice(text.indexOf('\n') + 1), /not a trace/],
+    [later, /written by a newer kabuki \(format 3, not 2\): upgrade to open it/],
     [traceLine({ ...head, title: 1 }), /the first line is damaged/],
     [traceLine({ ...head, version: 0 }), /the first line is damaged/],
-    [text.slice(0, -20), /^line 12 is not whole/],
-    [text.replace('"tell"', '"tell'), /^line 3 is not whole/],
-    [line({ what: 'constructor' }), /^line 2 is no record of a trace/],
-    [line({ what: undefined }), /^line 2 is no record/],
-    [`${traceLine(head)}[]\n`, /^line 2 is no record/],
-    [line({ atUs: '5' }), /^line 2 is no record/],
-    [line({ atUs: -1 }), /^line 2 is no record/],
-    [line({ sentUs: 1e300 }), /^line 2 has no sentUs that makes sense/],
+    [text.slice(0, -20), /^line 12 is incomplete/],
+    [text.replace('"tell"', '"tell'), /^line 3 is incomplete/],
+    [line({ what: 'constructor' }), /^line 2 is not a trace record/],
+    [line({ what: undefined }), /^line 2 is not a trace record/],
+    [`${traceLine(head)}[]\n`, /^line 2 is not a trace record/],
+    [line({ atUs: '5' }), /^line 2 is not a trace record/],
+    [line({ atUs: -1 }), /^line 2 is not a trace record/],
+    [line({ sentUs: 1e300 }), /^line 2 has no valid sentUs/],
     [line({ text: { toString: 1 } }), /has no text/],
     [line({ state: 'asleep' }, 2), /has no state/],
     [line({ facts: { term: {} } }, 2), /has no facts/],
@@ -109,8 +109,8 @@ t.test('what is no whole trace is refused, with what to do', async t => {
       { numbers: Array(10).fill('0') },
       { atUs: -1 },
       { id: null }
-    ].map((change): [string, RegExp] => [together(change), /^line 2 is no record/]),
-    [together({ numbers: [0, 1e300, 0, 0, 0, 0, 0, 0, 0, 0] }), /^line 2 is no record/]
+    ].map((change): [string, RegExp] => [together(change), /^line 2 is not a trace record/]),
+    [together({ numbers: [0, 1e300, 0, 0, 0, 0, 0, 0, 0, 0] }), /^line 2 is not a trace record/]
   ]
   for (const [damaged, reason] of rows) t.throws(() => read(damaged), { message: reason }, String(reason))
 })

@@ -66,7 +66,7 @@ t.test(
 
     for (const key of ['/other/a', '/other/b']) control('--endpoints', url, 'put', key, '1')
     t.hasStrict(await overtaken.ask(...write(put('/registry/a', '1'))), { ok: false, error: { code: 'restored', definite: true } })
-    t.match(factsOf(overtaken).problem, new RegExp(`its revision ${lost} is not what it was`))
+    t.match(factsOf(overtaken).problem, new RegExp(`its revision ${lost} has different content now`))
     t.equal(control('--endpoints', url, 'get', '/registry/a'), '', 'nothing was written')
   }
 )
@@ -112,7 +112,7 @@ t.test('a user needs to read and write the prefix, and nothing else', options, a
   await storage.until('the watch is there too', async () => ((await storage.seen('all')).batches.at(-1)?.revision ?? 0) >= revision)
   t.equal(linesOf(await storage.seen('all'))[0], `put /registry/a 1 @${own}`)
   await reader.until('a verdict', async () => factsOf(reader).fatal === true)
-  t.match(factsOf(reader).problem, /does not let us write the keys under \/readable\/: .*Grant readwrite/)
+  t.match(factsOf(reader).problem, /denies write access to the keys under \/readable\/: .*Grant readwrite/)
 })
 
 t.test('an etcd without a leader is waited for', options, async t => {

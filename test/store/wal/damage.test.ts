@@ -226,8 +226,11 @@ t.test('a lost, foreign, swapped or emptied segment is damage', async t => {
 
 t.test('segments of another cluster, of another member or of a later program are never taken for damaged ones', async t => {
   const segments = write(5, 24, 90, 1000, 2048).disk.list()
-  t.hasStrict(verdictOf(segments, { ...identity, clusterId: 'b' }), { verdict: 'foreign', reason: 'it is of cluster cluster-a, not of b' })
-  t.hasStrict(verdictOf(segments, { ...identity, memberId: 'b' }), { verdict: 'foreign', reason: 'it is of member control-0, not of b' })
+  t.hasStrict(verdictOf(segments, { ...identity, clusterId: 'b' }), {
+    verdict: 'foreign',
+    reason: 'it belongs to cluster cluster-a, not b'
+  })
+  t.hasStrict(verdictOf(segments, { ...identity, memberId: 'b' }), { verdict: 'foreign', reason: 'it belongs to member control-0, not b' })
   const later = segments.map(({ sequence, bytes }) => ({ sequence, bytes: bytes.slice() }))
   const { bytes } = later[2] as WalSegment
   const view = new DataView(bytes.buffer)

@@ -74,11 +74,11 @@ export class VolumeDisk {
   #damage(what: string): Error {
     const parts = [this.#index, this.directory].filter(exists)
     const way = parts.length === 0 ? 'start the node again' : `move ${parts.join(' and ')} away`
-    return new Error(`${what}. Put back a copy, or ${way} to begin with an empty volume`)
+    return new Error(`${what}. Restore a copy, or ${way} to begin with an empty volume`)
   }
 
   async #make(content: FileTree, nowMs: () => number): Promise<void> {
-    if (exists(this.directory)) throw new DamagedFile('it is of an earlier release than the directory beside it')
+    if (exists(this.directory)) throw new DamagedFile('it was written by an earlier release than the directory next to it')
     await removeAll(this.#aside)
     fs.mkdirSync(this.#aside, { recursive: true, mode: 0o700 })
     const tree = new VolumeTree(this.#aside, Number.POSITIVE_INFINITY, nowMs)

@@ -28,7 +28,7 @@ export function readVolumeFile(bytes: Uint8Array): FileTree {
     const [parent, name] = [nodes.get(path.slice(0, cut)), path.slice(cut + 1)]
     const node = index === 0 ? tree.root : nodeOf(one, tree, nodes)
     const isPlaced = index === 0 ? path === '' : cut >= 0 && parent?.kind === 'directory' && isName(name) && !nodes.has(path)
-    if (node === undefined || !isPlaced) throw new DamagedFile(`entry ${index + 1} is not a file of a volume`)
+    if (node === undefined || !isPlaced) throw new DamagedFile(`entry ${index + 1} is not a valid volume file`)
     if (parent?.kind === 'directory') tree.enter(parent, name, node)
     tree.setAccess(node, { mode, uid, gid })
     nodes.set(path, node)
@@ -42,7 +42,7 @@ function savedIn(bytes: Uint8Array): readonly Saved[] {
   try {
     saved = unpack(bytes)
   } catch {
-    throw new DamagedFile('it was cut, or cannot be read')
+    throw new DamagedFile('it is truncated or unreadable')
   }
   const isSaved = (one: Saved | null): boolean =>
     typeof one?.path === 'string' && [one.mode, one.uid, one.gid, one.mtimeMs].every(Number.isFinite)

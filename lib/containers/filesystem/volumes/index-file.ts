@@ -63,7 +63,7 @@ export class VolumeIndex {
     }
     const rest = bytes.subarray(at, Math.max(at, bytes.findLastIndex(byte => byte !== 0) + 1))
     if (changes.length === 0) throw new DamagedFile('it lists nothing')
-    if (rest.includes(0) || changeOf(rest.subarray(0, -1)) !== undefined) throw new DamagedFile('it has other bytes behind its last line')
+    if (rest.includes(0) || changeOf(rest.subarray(0, -1)) !== undefined) throw new DamagedFile('it has extra bytes after its last line')
     this.#bytes = bytes.length
     this.#end = at
     this.isBehind = rest.length > 0

@@ -25,5 +25,5 @@ export async function contentsOf(source: Source, top: Pick<Descriptor, 'digest' 
     const sizeBytes = layers.reduce((sum, { size }) => sum + size, descriptor.size)
     return { id: descriptor.digest, config, sizeBytes, layers: layers.map((layer, index) => ({ ...layer, diffId: diffIds[index] ?? '' })) }
   }
-  throw new Error(`more than ${indexesMax} indexes lie within each other`)
+  throw new Error(`image indexes are nested more than ${indexesMax} deep`)
 }

@@ -20,7 +20,7 @@ export async function* decompressed(chunks: Chunks): AsyncGenerator<Uint8Array> 
   const text = head.toString('latin1')
   if (text.startsWith('\x1f\x8b\x08')) yield* pipeline(reader.rest(), createGunzip({ chunkSize: chunkBytes }), () => undefined)
   else if (head.readUInt32LE() === zstdMagic || isSkippable(head.readUInt32LE())) yield* zstdFrames(reader)
-  else if (/^(BZh\d1AY&SY|\xfd7zXZ)/.test(text)) throw new Error('it is compressed by bzip2 or xz: only gzip and zstd are read')
+  else if (/^(BZh\d1AY&SY|\xfd7zXZ)/.test(text)) throw new Error('it is compressed with bzip2 or xz: only gzip and zstd are supported')
   else yield* reader.rest()
 }
 
@@ -60,6 +60,6 @@ async function frameHeader(reader: ByteReader): Promise<Buffer> {
     ? header.subarray(-sizeBytes).reduceRight((sum, byte) => sum * 256 + byte, 0)
     : 2 ** (10 + (header.readUInt8(1) >> 3)) * (1 + (header.readUInt8(1) & 7) / 8)
   if (windowBytes > windowBytesMax)
-    throw new Error(`zstd: a window over ${windowBytesMax >> 20} MiB: compress it without --long or --ultra`)
+    throw new Error(`zstd: the window exceeds ${windowBytesMax >> 20} MiB: compress it without --long or --ultra`)
   return header
 }

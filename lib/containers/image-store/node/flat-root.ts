@@ -127,7 +127,7 @@ export class FlatRoot {
         if (++links > linksMax) throw new Error(`${quoted(entry.name)}: too many links`)
         if (node.target.startsWith('/')) way.length = 1
         left.push(...node.target.split('/').reverse())
-      } else if (!mayMake || node?.layer === this.#layer) throw new Error(`${quoted(entry.name)}: ${quoted(part)} is no directory`)
+      } else if (!mayMake || node?.layer === this.#layer) throw new Error(`${quoted(entry.name)}: ${quoted(part)} is not a directory`)
       else {
         if (node !== undefined) fs.unlinkSync(this.#onDisk(pathOf(here, part)))
         this.#count()
@@ -143,7 +143,8 @@ export class FlatRoot {
     const name = parts.pop() ?? ''
     const parent = this.#resolve(parts, link, false)
     const node = parent.children.get(name)
-    if (node === undefined || isDirectory(node)) throw new Error(`${quoted(link.name)} links to ${quoted(link.target)}, which is no file`)
+    if (node === undefined || isDirectory(node))
+      throw new Error(`${quoted(link.name)} links to ${quoted(link.target)}, which is not a file`)
     return { path: pathOf(parent, name), target: node.target }
   }
 
@@ -215,7 +216,7 @@ function partsOf(name: string, entry: TarEntry): string[] {
 
 function pathOf(parent: Directory, name: string): string {
   const path = `${parent.path}/${name}`
-  if (path.length > pathBytesMax || name.includes('\0')) throw new Error(`${quoted(path)} is too long, or no name of a file`)
+  if (path.length > pathBytesMax || name.includes('\0')) throw new Error(`${quoted(path)} is too long or is not a valid file name`)
   return path
 }
 

@@ -40,7 +40,7 @@ interface Found extends NewImage {
 
 const membersMax = 100_000
 const linksMax = 8
-const noArchive = 'it is no archive of images: make one with `docker save`, not `docker export`'
+const noArchive = 'it is not an image archive: create one with `docker save`, not `docker export`'
 
 /** Returns their names. All are checked before any gets its name. */
 export async function load(cache: Cache, chunks: Chunks, options: LoadOptions): Promise<readonly string[]> {
@@ -65,8 +65,8 @@ export async function load(cache: Cache, chunks: Chunks, options: LoadOptions): 
 
 function named(images: readonly Found[], tag: string | undefined): readonly Found[] {
   const ids = new Set(images.map(({ id }) => id))
-  if (ids.size === 0) throw new Error('it holds no image')
-  if (tag !== undefined && ids.size > 1) throw new Error(`it holds ${ids.size} images, and --tag names one`)
+  if (ids.size === 0) throw new Error('it contains no image')
+  if (tag !== undefined && ids.size > 1) throw new Error(`it contains ${ids.size} images, but --tag can name only one`)
   return images.map(image => {
     const names = tag === undefined ? image.names : [tag]
     if (names.length === 0) throw new Error('an image in it has no name: save it by its name, or give one with --tag')
@@ -77,7 +77,7 @@ function named(images: readonly Found[], tag: string | undefined): readonly Foun
 /** A digest in a name would be the archive's word alone. */
 function normalised(name: unknown): string {
   const reference = typeof name === 'string' ? parseImage(name) : undefined
-  if (!reference?.tag) throw new Error(`${JSON.stringify(name)} is no name of an image: give one such as myapp:1 with --tag`)
+  if (!reference?.tag) throw new Error(`${JSON.stringify(name)} is not a valid image name: give one such as myapp:1 with --tag`)
   return formatImage({ ...reference, digest: '' })
 }
 
@@ -106,7 +106,7 @@ class Archive {
     } catch (error) {
       const { message } = error as Error
       if (count === 0 && /^(invalid tar header|unexpected EOF)$/.test(message)) throw new Error(noArchive)
-      throw /^unexpected (EOF|end of file)$/.test(message) ? new Error('it is cut short: save or copy it again') : error
+      throw /^unexpected (EOF|end of file)$/.test(message) ? new Error('it is truncated: save or copy it again') : error
     }
   }
 

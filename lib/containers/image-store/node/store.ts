@@ -120,8 +120,8 @@ export class ImageStore {
     if (named !== undefined) return named
     const [, algorithm = 'sha256:', start] = /^(sha\d+:)?([0-9a-f]{4,})$/.exec(image) ?? []
     const [found, another] = listed.filter(({ id }) => start !== undefined && id.startsWith(`${algorithm}${start}`))
-    if (another !== undefined) throw new Error(`several ids begin with ${image}: give more of it`)
-    if (found === undefined) throw new Error(`there is no image ${image}: \`kabuki image list\` shows those that are there`)
+    if (another !== undefined) throw new Error(`several image IDs begin with ${image}: give a longer prefix`)
+    if (found === undefined) throw new Error(`there is no image ${image}: \`kabuki image list\` shows the available images`)
     return { id: found.id }
   }
 

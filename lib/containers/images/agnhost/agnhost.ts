@@ -102,7 +102,7 @@ function begin(process: Process): Running | Flow<Running> {
   if (subcommand !== undefined) return subcommand(process, args)
   const known = Object.keys(subcommands).join(', ')
   if (name === 'help' || name === '--help') process.out(`Usage:\n  app [command]\n\nAvailable Commands of this stand-in: ${known}`)
-  else process.err(`Error: unknown command "${name}" for "app": this stand-in knows ${known}`)
+  else process.err(`Error: unknown command "${name}" for "app": this stand-in supports ${known}`)
   process.exit(name === 'help' || name === '--help' ? 0 : 1)
   return {}
 }

@@ -21,7 +21,7 @@ export function* connect(process: Process, args: readonly string[]): Flow<Runnin
   const fault = yield* (function* (): Flow<string | undefined> {
     const protocol = flags.text('protocol', 'tcp')
     const isUdp = protocol === 'udp'
-    if (!isUdp && protocol !== 'tcp') return `UNKNOWN: this stand-in knows no protocol "${protocol}"`
+    if (!isUdp && protocol !== 'tcp') return `UNKNOWN: this stand-in does not support protocol "${protocol}"`
     if (host === undefined || port === undefined) return `UNKNOWN: address ${flags.rest[0] ?? ''}: missing port in address`
     if ((yield* process.resolve(host)).length === 0) return `DNS: lookup ${host}: no such host`
     const command = ['nc', isUdp ? '-u' : '-z', '-w', String(Math.ceil(timeoutMs / 1000)), host, port]

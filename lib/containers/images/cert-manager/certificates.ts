@@ -78,7 +78,7 @@ const durationOf = ({ duration }: CertificateSpec): number => durationMs(duratio
 export function fieldsNotPlayed(spec: CertificateSpec): Finding | undefined {
   const fields = notPlayed.filter(name => (spec as unknown as Readonly<Record<string, unknown>>)[name] !== undefined)
   if (fields.length === 0) return undefined
-  return { reason: 'NotSimulated', message: `kabuki's cert-manager does not know ${fields.map(name => `spec.${name}`).join(', ')}` }
+  return { reason: 'NotSimulated', message: `kabuki's cert-manager does not support ${fields.map(name => `spec.${name}`).join(', ')}` }
 }
 
 export function orderOf({ spec }: Pick<Certificate, 'spec'>, nowMs: number, keyPem?: string): Omit<IssueOrder, 'authority'> {

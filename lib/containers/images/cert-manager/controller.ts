@@ -93,7 +93,7 @@ export class CertificateController {
   *#settleRequest(meta: OwnMeta): Flow<boolean> {
     const request = yield* this.#objects.read<Pick<Issuer, 'metadata' | 'status'>>(requests, meta)
     if (request === undefined || request.status?.conditions !== undefined) return true
-    const finding = { reason: 'NotSimulated', message: "kabuki's cert-manager issues Certificates, and answers no CertificateRequests" }
+    const finding = { reason: 'NotSimulated', message: "kabuki's cert-manager issues Certificates but does not handle CertificateRequests" }
     const conditions = withCondition([], 'Ready', false, finding, undefined, this.#process.nowMs)
     return yield* this.#tell(requests, request, { conditions })
   }
@@ -143,7 +143,7 @@ export class CertificateController {
     const from = issuerOf(spec.issuerRef, metadata.namespace)
     const issuer = from && (yield* this.#objects.read<Issuer>(from.list, from.meta))
     if (issuer === undefined)
-      return waits(from === undefined ? `kabuki simulates no issuers of ${spec.issuerRef.group}` : 'its issuer does not exist')
+      return waits(from === undefined ? `kabuki does not simulate issuers of ${spec.issuerRef.group}` : 'its issuer does not exist')
     const { isReady, message, pair } = yield* this.#authorityOf(issuer)
     if (!isReady) return waits(`its issuer is not ready: ${message}`)
     const order = orderOf(certificate, this.#process.nowMs, secret && pemsOf(secret).keyPem)

@@ -36,7 +36,7 @@ export function readinessOf(
   if (spec.selfSigned !== undefined) return { isReady: true, reason: 'IsReady', message: '' }
   if (spec.ca === undefined) {
     const [kind = 'its'] = Object.keys(spec)
-    const message = `kabuki's cert-manager simulates no ${kind} issuers: only selfSigned and ca issue certificates here`
+    const message = `kabuki's cert-manager does not simulate ${kind} issuers: use a selfSigned or ca issuer`
     return { isReady: false, reason: 'NotSimulated', message }
   }
   const failed = (reason: string, why: string): Readiness => ({

@@ -285,7 +285,7 @@ function admit(directive: Directive, own: { -readonly [K in keyof Scope]?: Scope
       break
     case 'auth_basic':
       if (one(directive) !== 'off')
-        throw emergency(`kabuki's stand-in for nginx asks for no passwords: "auth_basic" can only be off`, directive.at)
+        throw emergency(`kabuki's stand-in for nginx does not support passwords: "auth_basic" can only be off`, directive.at)
       break
     case 'ssl_certificate':
       own.certificate = { ...(own.certificate ?? around.certificate), cert: one(directive) }

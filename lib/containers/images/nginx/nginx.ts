@@ -191,7 +191,7 @@ function* hostsOf(directives: readonly Directive[]): Generator<{ host: string; a
     for (const inner of server) yield { host: (inner.args[0] ?? '').replace(/:\d+$/, ''), at: inner.at }
     if (name === 'proxy_pass') {
       const to = destinationOf(args[0] ?? '')
-      if (to === undefined && !args[0]?.includes('$')) throw emergency('invalid URL prefix: kabuki passes requests on to http:// only', at)
+      if (to === undefined && !args[0]?.includes('$')) throw emergency('invalid URL prefix: kabuki proxies only to http://', at)
       if (to !== undefined) yield { host: to.host, at }
     } else if (name !== 'upstream' && block !== undefined) yield* hostsOf(block)
   }

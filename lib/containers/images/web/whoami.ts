@@ -17,7 +17,7 @@ function begin(process: Process): Running {
   const { argv, env, pod } = process
   const flags = new Arguments(argv.slice(1), 'port name cert key cacert allowed-origins', 'verbose')
   if (flags.text('cert') !== '') {
-    process.err('--cert is not supported by this stand-in: it speaks no TLS')
+    process.err('--cert is not supported by this stand-in: it has no TLS')
     process.exit(1)
     return {}
   }

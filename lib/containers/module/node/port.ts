@@ -126,7 +126,7 @@ class RunningModule {
       this.files = new ModuleFiles(mounts, volumes, scratchIn(this.#network.services.dataDir))
       const main = ((await import(url)) as { default?: unknown }).default
       if (typeof main === 'function') return main as Main
-      if (!listens.hasAsked) return 'its default export is no function'
+      if (!listens.hasAsked) return 'its default export is not a function'
       return async () => (signal.aborted || (await once(signal, 'abort'))) && terminatedCode
     } catch (error) {
       return error instanceof Error ? error.message : String(error)

@@ -16,7 +16,7 @@ export async function setUpNetwork(ranges: NetworkRanges): Promise<void> {
     await Promise.all([feed('ip -batch -', clusterRoutes(ranges)), loadRules(clusterRules(ranges))])
   } catch (error) {
     const needs = 'The kernel needs policy routing, and the modules veth, nf_tables, nft_ct, nft_chain_nat, nft_masq and nft_reject_ipv4'
-    throw new Error(`cannot set up the network of pods: ${(error as Error).message}\n${needs}: load them with \`sudo modprobe -a\``)
+    throw new Error(`cannot set up the pod network: ${(error as Error).message}\n${needs}: load them with \`sudo modprobe -a\``)
   }
 }
 

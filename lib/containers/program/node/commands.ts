@@ -33,7 +33,7 @@ export async function execute(replica: Replica, { argv, stdin, timeoutMs }: Exec
 /** Rejects if the command cannot start. It is killed when the client is gone, or `hangUp` aborts. */
 export async function converse(replica: Replica, talk: ContainerTalk, ask: AskClient, hangUp: AbortSignal): Promise<TalkEnd> {
   const { id } = talk.with
-  if (talk.tty) throw new Error('a command beside a program of the host gets no terminal: leave out -t')
+  if (talk.tty) throw new Error('exec does not support a terminal for a host program: leave out -t')
   const write: Write = async (stream, bytes) => talk[stream] && ask('say', { id, stream, bytes })
   const { group, ended } = await replica.command(talk.argv ?? [], write, talk.stdin)
   hangUp.addEventListener('abort', () => group.signal('SIGKILL'))

@@ -42,7 +42,7 @@ export class ProgramFiles {
       const volume = volumes.find(one => one.name === name)
       if (volume === undefined || volume.filesystem === 'cgroup2') continue
       if (at === this.#root || this.#crossesLink(path.dirname(at)))
-        throw new Error(`a program can have no mount at ${asked}, inside another volume`)
+        throw new Error(`a host program cannot have a mount at ${asked}, inside another volume`)
       fs.mkdirSync(path.dirname(at), { recursive: true })
       fs.rmSync(at, { recursive: true, force: true }) // A mount hides what was there.
       const folder = Object.hasOwn(folders, name) ? folders[name] : undefined

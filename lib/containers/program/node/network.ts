@@ -36,8 +36,8 @@ export class ProgramNetwork {
   async expose(): Promise<Env> {
     const { name, pod } = this.#config
     const ports = programPorts(this.#config)
-    if (ports.length > portsMax) throw new Error(`a program has ${portsMax} ports at most`)
-    if (ports.length === 0) this.notes.push(`Container ${name} declares no port, so the cluster does not reach its PORT`)
+    if (ports.length > portsMax) throw new Error(`a host program can have at most ${portsMax} ports`)
+    if (ports.length === 0) this.notes.push(`Container ${name} declares no port, so the cluster cannot reach its PORT`)
     const claims = new Map<number, ClaimedPort>()
     for (const { port, transport } of ports) {
       const known = transport === 'TCP' && !claims.has(port) ? this.#network.addresses.placeOf(transport, pod.ip, port) : undefined
@@ -58,12 +58,12 @@ export class ProgramNetwork {
     const { env, name } = this.#config
     const wanted = new Map<string, { readonly host: string; readonly port: number }>()
     forwarded(env, args, (host, port) => void wanted.set(joinHostPort(host, port), { host, port }))
-    if (wanted.size > forwardsMax) throw new Error(`its pod names over ${forwardsMax} ports of Services: set enableServiceLinks to false`)
+    if (wanted.size > forwardsMax) throw new Error(`the pod refers to over ${forwardsMax} Service ports: set enableServiceLinks to false`)
     const ways = new Map<string, number>()
     for (const [key, { host, port }] of wanted) {
       const own = await this.#listen(loopback, 0, socket => void this.#dial(socket, host, port))
       ways.set(key, own)
-      if (net.isIP(host) === 0) this.notes.push(`Container ${name} is told ${loopback}:${own} in the place of ${key}, and reaches it there`)
+      if (net.isIP(host) === 0) this.notes.push(`Container ${name} is given ${loopback}:${own} instead of ${key}, and reaches it there`)
     }
     return forwarded(env, args, (host, port) => ways.get(joinHostPort(host, port)))
   }
@@ -86,7 +86,7 @@ export class ProgramNetwork {
     const { addresses } = this.#network
     const { ip } = this.#config.pod
     if (addresses.boundAt(transport, ip, port) === at.port) return // It is declared twice.
-    if (!addresses.note(transport, ip, port, at.port, loopback)) throw new Error('the cluster listens on as many ports as it can')
+    if (!addresses.note(transport, ip, port, at.port, loopback)) throw new Error('the cluster has reached its limit of listening ports')
     this.#closers.add(() => addresses.boundAt(transport, ip, port) === at.port && addresses.note(transport, ip, port, null))
     if (!hasOwnNetwork()) this.moved.push(moved)
     // Real containers know of no table, and dial the pod's address itself.

@@ -29,7 +29,7 @@ const answerTimeoutMs = 24 * 3_600_000 // A client may be silent, and a machine 
 const mailboxMax = 1 << 18 // Commands and connections are bounded, and none of their messages may be lost.
 
 const failed = (error: Error): Refusal => refuse('failed', error.message)
-const notRunning = (): Refusal => refuse('not running', 'the program does not run')
+const notRunning = (): Refusal => refuse('not running', 'the program is not running')
 
 export const program =
   (services: PortServices): PortFactory =>

@@ -78,7 +78,7 @@ export class Replica {
   async command([name = '', ...words]: readonly string[], write: Write, hasInput: boolean): Promise<Command> {
     const { cwd } = this.#run.program
     if (this.#isClosed) throw new Error('the container has ended')
-    if (this.#groups.size >= groupsMax) throw new Error(`${groupsMax} commands run in the container`)
+    if (this.#groups.size >= groupsMax) throw new Error(`${groupsMax} commands are already running in the container`)
     if (!existsSync(cwd)) throw new Error('the directory in which its image was added is gone')
     const file = executable(name, this.#env.PATH ?? '', cwd)
     if (file === undefined) throw new Error(`exec: ${JSON.stringify(name)}: executable file not found in $PATH`)
@@ -115,7 +115,7 @@ export class Replica {
   async #prepare(): Promise<readonly string[]> {
     const { program, config, folders } = this.#run
     if (hasOwnNetwork() && !program.trustPods && config.volumes.some(({ lasts }) => lasts === true))
-      throw new Error('real containers can put links to files of the host into a claim: add the image again with --trust-pods to mount one')
+      throw new Error('real containers can put symlinks to host files into a claim: add the image again with --trust-pods to mount one')
     this.#files.mount(folders) // In the turn of the request, so that no update comes before it.
     const ports = await this.#network.expose()
     const argv = argvOfProgram(program, config)

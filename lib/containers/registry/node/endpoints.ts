@@ -49,12 +49,12 @@ export function endpointsOf(registry: string, env: Env): readonly Endpoint[] {
 
 /** Throws unless a redirect, or the realm of a challenge, may lead there. Says whether the certificate there goes unchecked. */
 export function checkTarget(url: URL, from: Endpoint, env: Env): { readonly isInsecure: boolean } {
-  if (!/^https?:$/.test(url.protocol)) throw new Error('the registry leads to an address that is neither HTTP nor HTTPS')
+  if (!/^https?:$/.test(url.protocol)) throw new Error('the registry points to an address that is neither HTTP nor HTTPS')
   if (url.origin === from.url.origin) return from
   if (isListedInsecure(url, env)) return { isInsecure: true }
   if (url.protocol === 'https:' && scopeOfHost(url) === undefined) return { isInsecure: false }
   throw new Error(
-    `the registry leads to ${url.origin}, which is local or plain HTTP: to allow it, add ${url.host} to KABUKI_INSECURE_REGISTRIES`
+    `the registry points to ${url.origin}, which is local or plain HTTP: to allow it, add ${url.host} to KABUKI_INSECURE_REGISTRIES`
   )
 }
 
@@ -76,7 +76,7 @@ export function proxyFor(url: URL, env: Env): URL | undefined {
   if (!given || scopeOfHost(url) === 'loopback') return undefined
   if (listIn((env.NO_PROXY || env.no_proxy)?.toLowerCase()).some(entry => isExempt(url, entry))) return undefined
   const text = given.includes('://') ? given : `http://${given}`
-  if (!/^https?:/i.test(text) || !URL.canParse(text)) throw new Error(`${name} is no URL that begins with http:// or https://`)
+  if (!/^https?:/i.test(text) || !URL.canParse(text)) throw new Error(`${name} must be a URL that begins with http:// or https://`)
   return new URL(text)
 }
 

@@ -152,7 +152,7 @@ export async function bytesOf(response: Response, bytesMax: number): Promise<Buf
     size += chunk.length
     if (size > bytesMax) {
       response.discard()
-      throw new Error(`the answer of ${shown(response.url)} is larger than ${bytesMax} bytes`)
+      throw new Error(`the response from ${shown(response.url)} is larger than ${bytesMax} bytes`)
     }
     chunks.push(chunk)
   }

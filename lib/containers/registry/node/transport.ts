@@ -137,7 +137,7 @@ export class Transport {
     const path = `${url.hostname}:${portOf(url)}`
     const tunnel = request({ createConnection: () => socket, method: 'CONNECT', path, headers: { host: path, ...proxyHeaders(proxy) } })
     const [{ statusCode }] = await once(tunnel.end(), 'connect')
-    if (statusCode !== 200) throw new Error(`the proxy ${proxy.host} answered ${statusCode}`)
+    if (statusCode !== 200) throw new Error(`the proxy ${proxy.host} returned ${statusCode}`)
     return this.#secured(socket, url, isInsecure)
   }
 

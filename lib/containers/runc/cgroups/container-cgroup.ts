@@ -61,7 +61,7 @@ export class ContainerCgroup {
       try {
         unless(isOptional ? ['ENOENT', 'ENOTSUP'] : [], () => fs.writeFileSync(path.join(directory, file), value, { flag: 'r+' }))
       } catch (error) {
-        throw new Error(`the kernel refuses ${value} for ${file} of the container's cgroup (${(error as NodeJS.ErrnoException).code})`)
+        throw new Error(`the kernel rejected ${value} for ${file} of the container's cgroup (${(error as NodeJS.ErrnoException).code})`)
       }
     }
   }

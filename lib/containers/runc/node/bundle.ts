@@ -104,5 +104,5 @@ export function checkMountPoints(imageRoot: string, mounts: readonly OciMount[])
   const link = ['/proc', '/sys', '/dev'].find(path => statIn(imageRoot, path)?.isDirectory() === false)
   if (link !== undefined) throw new Error(`${link} of the image is not a directory`)
   const wrong = mounts.find(({ destination: path }) => isReservedPath(posix.resolve(path)) || isReservedPath(resolveIn(imageRoot, path)))
-  if (wrong !== undefined) throw new Error(`cannot mount at ${wrong.destination}: the runtime keeps that path to itself`)
+  if (wrong !== undefined) throw new Error(`cannot mount at ${wrong.destination}: the runtime reserves that path`)
 }

@@ -21,12 +21,12 @@ const execsMax = 512
 const rootsInMemory: RuntimeEvent = {
   type: 'Normal',
   reason: 'RootInMemory',
-  message: "What containers write outside volumes is kept in memory: the data directory's filesystem cannot bear an overlay"
+  message: "Container writes outside volumes are kept in memory: the data directory's filesystem does not support overlays"
 }
 const oldRunc: RuntimeEvent = {
   type: 'Warning',
   reason: 'RuncOutdated',
-  message: 'As root, a hostile pod can get out of this runc (CVE-2025-52881): install 1.2.8, 1.3.3 or later, or run kabuki as another user'
+  message: 'As root, a hostile pod can escape from this runc (CVE-2025-52881): install 1.2.8, 1.3.3 or later, or run kabuki as another user'
 }
 
 export class NodeRuntime {
@@ -116,7 +116,7 @@ export class NodeRuntime {
   }
 
   exec(command: Exec): Task {
-    if (this.#execs.size >= execsMax) throw new Error(`${execsMax} commands run in the containers of this node already`)
+    if (this.#execs.size >= execsMax) throw new Error(`${execsMax} commands are already running in this node's containers`)
     const task = this.container(command.container).exec(command)
     this.#execs.set(command.id, task)
     task.output.once('close', () => this.#execs.delete(command.id))

@@ -63,7 +63,7 @@ export class Sandbox {
   get report(): SandboxReport {
     const { pod, hostNetwork, hostPid } = this.config
     const hasNetwork = !hostNetwork && this.#holder !== undefined && !this.isStopped
-    const message = "hostPID shows the processes of this pod only: the node's own can reach files of the host"
+    const message = "hostPID shows only this pod's processes, because the node's processes can access host files"
     const events: readonly RuntimeEvent[] = hostPid ? [{ type: 'Warning', reason: 'PrivilegesWithheld', message }] : []
     return { pod, events, ...(hasNetwork && { networkNamespace: this.#node.fromOutside(`/proc/${this.#holder}/ns/net`) }) }
   }

@@ -8,9 +8,7 @@ export function withMappedOwners(volume: VolumeFiles, { kind, uids, gids }: IdMa
   const { group, owners = {}, ...rest } = volume
   if (kind === 'single') return rest
   const beyond = (field: string, id: number, count: number, file: string): Error =>
-    new Error(
-      `${field} ${id} is beyond the ids that this cluster has (0 to ${count - 1}): choose a lower one, or a larger range in ${file}`
-    )
+    new Error(`${field} ${id} is outside this cluster's ID range (0 to ${count - 1}): choose a lower one, or a larger range in ${file}`)
   if (group !== undefined && group >= gids) throw beyond('fsGroup', group, gids, '/etc/subgid')
   for (const uid of Object.values(owners)) if (uid >= uids) throw beyond('runAsUser', uid, uids, '/etc/subuid')
   return volume

@@ -42,8 +42,8 @@ const instead: Readonly<Record<string, string>> = {
   systemctl: 'nothing here was started by systemd',
   journalctl: 'nothing here was started by systemd; kabuki status names the logs of each component',
   crictl: 'there is no CRI here; kubectl get pods -A -o wide tells what runs on a node',
-  docker: 'there is no Docker here: kabuki plays its containers itself',
-  nano: 'there is no nano here, but vi',
+  docker: 'there is no Docker here: kabuki simulates its containers',
+  nano: 'there is no nano here; use vi',
   sqlite3: 'there is no SQLite here'
 }
 

@@ -134,7 +134,7 @@ export class NotRunning extends Error {}
 export function callControl(socketPath: string, request: ControlRequest, timeoutMs: number): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const connection = net.connect(socketPath)
-    const timer = setTimeout(() => fail(new Error(`no answer in ${timeoutMs} ms`)), timeoutMs)
+    const timer = setTimeout(() => fail(new Error(`no response within ${timeoutMs} ms`)), timeoutMs)
     let received = ''
     const fail = (error: Error): void => {
       clearTimeout(timer)

@@ -16,7 +16,7 @@ export function publicKeyOf(keyPem: string): PublicKey {
   const key = keysOf(keyPem).open
   const jwk = key.export({ format: 'jwk' }) as Record<string, string>
   const algorithm = getOwn(algorithms, jwk.crv ?? jwk.kty ?? '')
-  if (algorithm === undefined) throw new Error('it is neither of RSA nor on P-256')
+  if (algorithm === undefined) throw new Error('it is not an RSA or P-256 key')
   const der = key.export({ type: 'spki', format: 'der' })
   return { id: createHash('sha256').update(der).digest('base64url'), algorithm, jwk }
 }

@@ -6,10 +6,10 @@ export function restrictionText(said: string, isRoot: boolean, read: (file: stri
   const is = (name: string, value: string): boolean => read(`sys/${name.replace('.', '/')}`)?.trim() === value
   const limit = ['user', 'mnt', 'net'].map(kind => `user.max_${kind}_namespaces`).find(name => is(name, '0'))
   const [debian, ubuntu] = ['kernel.unprivileged_userns_clone', 'kernel.apparmor_restrict_unprivileged_userns']
-  if (limit !== undefined) return `this system allows no namespaces: ${set(limit, 15_000)}`
+  if (limit !== undefined) return `this system does not allow namespaces: ${set(limit, 15_000)}`
   if (!isRoot && is(debian, '0')) return `this system allows user namespaces only to root: ${set(debian, 1)}`
-  if (!isRoot && is(ubuntu, '1')) return `AppArmor keeps ordinary users from user namespaces: ${set(ubuntu, 0)}`
-  const failed = `this system gives no user namespace (${said})`
+  if (!isRoot && is(ubuntu, '1')) return `AppArmor blocks user namespaces for ordinary users: ${set(ubuntu, 0)}`
+  const failed = `cannot create a user namespace (${said})`
   if (/^Seccomp:\s*2/m.test(read('self/status') ?? ''))
     return `${failed}: a container needs \`--privileged\` for that, a systemd unit \`RestrictNamespaces=no\``
   return `${failed}: \`unshare --map-root-user --mount --net true\` must work, which it does not in a chroot or most containers`

@@ -91,7 +91,7 @@ async function start(command: readonly string[], options: UnshareOptions, map: M
       }
       child.once('error', reject)
       channel.on('error', () => undefined)
-      channel.on('close', () => reject(new UnshareError(said.replace('made\n', '').trim() || 'unshare ended without a word')))
+      channel.on('close', () => reject(new UnshareError(said.replace('made\n', '').trim() || 'unshare exited with no output')))
       channel.on('data', text => {
         said = (said + text).slice(-saidCharactersMax)
         if (said.endsWith('made\n')) mapIds().catch(reject)

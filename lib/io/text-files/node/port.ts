@@ -34,7 +34,7 @@ function readAll(directory: string, before: Known | undefined): Known {
   for (const file of names.sort().map(name => join(directory, name))) {
     const refuseFile = (fault: string): void => void known.set(file, { stamp: '', content: { file, text: '', fault } })
     if (known.size === textFilesMax) {
-      refuseFile(`only ${textFilesMax} files are read: not this one, nor those after it`)
+      refuseFile(`only ${textFilesMax} files are read: this one and the rest are skipped`)
       break
     }
     try {

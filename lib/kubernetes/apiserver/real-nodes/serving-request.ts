@@ -41,7 +41,7 @@ export function judgeServingRequest({ spec }: CertificateSigningRequest, claimed
   const { commonNames, organizations, hosts } = asked
   if (commonNames.length !== 1 || commonNames[0] !== spec.username || organizations.join() !== 'system:nodes')
     return deny(`a node may ask only for the subject O=system:nodes, CN=${spec.username}`)
-  if (isOwnNodeName(name)) return deny(`${name} is a name of kabuki's own nodes`)
+  if (isOwnNodeName(name)) return deny(`${name} is reserved for kabuki's own nodes`)
   const usages = spec.usages ?? []
   if (!usages.includes('server auth') || usages.some(usage => !usagesAllowed.includes(usage)))
     return deny(`a serving certificate is for server auth, not for ${usages.join(', ')}`)
@@ -68,7 +68,7 @@ function judgeName(host: string, own: string, { nodes, services }: Claimed): Ver
 function judgeIp(ip: Ip, own: Node | undefined, { nodes, services, apiAddresses, ranges }: Claimed): Verdict | undefined {
   const text = formatIp(ip)
   const isAmong = (addresses: readonly (string | undefined)[]): boolean => addresses.some(address => written(address) === text)
-  if (scopeOf(ip) !== undefined) return deny(`${text} is no address at which another machine reaches a node`)
+  if (scopeOf(ip) !== undefined) return deny(`${text} is not an address at which other machines can reach a node`)
   if (isAmong(apiAddresses)) return deny(`${text} is an address of the API`)
   const range = ranges.find(one => [parseIpRange(one)].some(parsed => parsed !== undefined && isInRange(parsed, ip)))
   if (range !== undefined) return deny(`${text} lies in ${range}, which is for Services or pods`)

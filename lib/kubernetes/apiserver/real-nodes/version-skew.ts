@@ -9,5 +9,5 @@ export function skewFault(kubeletVersion: string, gates: Gates): string | undefi
   const [, major, minor] = /^v?(\d+)\.(\d+)\b/.exec(kubeletVersion) ?? []
   const newest = minorOf(versionOf(gates))
   if (major === undefined || (major === '1' && Number(minor) <= newest && Number(minor) >= newest - olderMax)) return undefined
-  return `kubelet ${kubeletVersion} does not fit this cluster: install one of 1.${newest - olderMax} to 1.${newest}`
+  return `kubelet ${kubeletVersion} is not supported by this cluster: install a version from 1.${newest - olderMax} to 1.${newest}`
 }

@@ -34,7 +34,9 @@ export function kubeletOf(egress: Egress, name: string): Omit<Way, 'path'> {
   const { address = '' } = addresses.find(({ type }) => type === 'InternalIP') ?? addresses.find(({ type }) => type === 'ExternalIP') ?? {}
   const port = daemonEndpoints?.kubeletEndpoint?.Port ?? 0
   if (port === 0)
-    throw errors.serviceUnavailable(`the containers of node ${name} are simulated: nothing can be run in them, or asked of their kubelet`)
+    throw errors.serviceUnavailable(
+      `the containers of node ${name} are simulated: they cannot run commands, and their kubelet serves no requests`
+    )
   const { kubeletClient } = egress
   const fault = addressFault(address, kubeletClient?.isAdvertised !== true)
   if (fault !== undefined) throw errors.serviceUnavailable(`node ${name} ${fault}: start its kubelet with --node-ip`)

@@ -81,7 +81,7 @@ class IngressController {
       for (const { from, to } of answer.value.moved)
         this.#tellOnce(ingress, 'Normal', 'PortMoved', movedText(`Port ${from}`, from, false, to))
       for (const name of unsupportedAnnotations(ingress))
-        this.#tellOnce(ingress, 'Warning', 'AnnotationNotSupported', `kabuki's router does not do what the annotation ${name} says`)
+        this.#tellOnce(ingress, 'Warning', 'AnnotationNotSupported', `kabuki's router does not support the annotation ${name}`)
       if (!(yield* this.#locate(ingress, address))) isDone = false
     }
     return isDone ? 'done' : 'retry'

@@ -242,6 +242,6 @@ export function serviceWarnings({ metadata: { annotations }, spec }: Service, _o
   if (spec.trafficDistribution === 'PreferClose' && gates?.has('PreferCloseDeprecated'))
     warnings.tell('trafficDistribution', '"PreferClose" is deprecated; use "PreferSameZone"')
   if (spec.ports?.some(({ protocol }) => protocol === 'SCTP') === true)
-    texts.push('nothing in kabuki carries SCTP: nobody reaches those ports')
+    texts.push('kabuki does not support SCTP, so those ports are unreachable')
   return texts
 }

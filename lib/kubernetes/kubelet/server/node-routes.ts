@@ -57,6 +57,6 @@ export const checkpoint: Route = {
     const worker = findPod(surroundings, rest.slice(0, 2))
     if ('status' in worker) return worker
     if (!containersOf(worker.pod).some(({ name }) => name === container)) return refused(404, `container ${container} does not exist`)
-    return refused(500, `checkpointing of ${namespace}/${pod}/${container} failed (kabuki's containers are no processes of the host)`)
+    return refused(500, `checkpointing of ${namespace}/${pod}/${container} failed (kabuki's containers are not host processes)`)
   }
 }

@@ -73,9 +73,9 @@ export function ownAnswer(options: RouteOptions, asked: Asked, knows: (password:
   const crossing = cors === undefined ? undefined : corsHeaders(cors, textOf(headers.origin))
   if (crossing !== undefined && asked.method === 'OPTIONS') return { status: 204, headers: crossing }
   const isOf = (range: string): boolean => contains(range, client)
-  if (denied?.some(isOf) === true || allowed?.some(isOf) === false) return { status: 403, text: 'this address may not come here\n' }
+  if (denied?.some(isOf) === true || allowed?.some(isOf) === false) return { status: 403, text: 'access from this address is denied\n' }
   if (login !== undefined && !isKnown(login.hashes, textOf(headers.authorization), knows))
-    return { status: 401, headers: { 'www-authenticate': `Basic realm="${login.realm}"` }, text: 'name and password, please\n' }
+    return { status: 401, headers: { 'www-authenticate': `Basic realm="${login.realm}"` }, text: 'a user name and password are required\n' }
   if (bodyBytesMax > 0 && Number(textOf(headers['content-length'])) > bodyBytesMax)
     return { status: 413, text: `a request has at most ${bodyBytesMax} bytes\n` }
   return undefined

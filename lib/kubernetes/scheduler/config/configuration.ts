@@ -47,8 +47,8 @@ export function schedulerSettings(value: unknown, plugins: readonly UserPlugin[]
     backOff: backOffOf(fields),
     election: electionOf(fields.map('leaderElection'))
   }
-  fields.fixed('parallelism', [16], 'one thread decides here: leave it out')
-  fields.fixed('delayCacheUntilActive', [false], 'is not built')
+  fields.fixed('parallelism', [16], 'this scheduler uses one thread: leave it out')
+  fields.fixed('delayCacheUntilActive', [false], 'is not supported')
   fields.fixed('enableProfiling', [true], part)
   fields.fixed('enableContentionProfiling', [true], part)
   const connection = fields.map('clientConnection')

@@ -71,9 +71,9 @@ function trustOf(fields: Fields, isHttps: boolean): ExtenderSettings['trust'] {
   const serverName = fields.text('serverName')
   const [caPem, certPem, keyPem] = ['caData', 'certData', 'keyData'].map(name => pemOf(fields, name)) as [string, string, string]
   for (const name of ['caFile', 'certFile', 'keyFile']) {
-    if (fields.text(name) !== '') fields.fault(name, `is read by the command alone: put it into ${name.replace('File', 'Data')}`)
+    if (fields.text(name) !== '') fields.fault(name, `is read only by the kabuki command: put it into ${name.replace('File', 'Data')}`)
   }
-  if (isInsecure && caPem !== '') fields.fault('insecure', 'cannot go with an authority')
+  if (isInsecure && caPem !== '') fields.fault('insecure', 'cannot be combined with a CA')
   fields.end()
   const isAnybody = isInsecure || (isHttps && caPem === '')
   return { ...(!isAnybody && { caPem }), ...(serverName !== '' && { serverName }), ...(certPem !== '' && { client: { certPem, keyPem } }) }

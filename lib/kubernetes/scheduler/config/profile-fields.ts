@@ -149,8 +149,8 @@ function setOf({ defaults }: Known, sets: Fields, point: string, extendsIt: (nam
     const name = entry.text('name')
     const weight = entry.raw('weight') === undefined ? undefined : entry.whole('weight', 1, { min: 0 })
     if (!known.has(name)) entry.fault('name', unknown(name))
-    else if (!extendsIt(name)) entry.fault('name', `${name} has no part in ${point}`)
-    else if (names.has(name)) entry.fault('name', `${name} is there already`)
+    else if (!extendsIt(name)) entry.fault('name', `${name} does not implement ${point}`)
+    else if (names.has(name)) entry.fault('name', `${name} is already listed`)
     names.add(name)
     entry.end()
     return { name, weight }

@@ -90,8 +90,7 @@ export class ClusterClock {
 
   /** Main thread only. Time continues from `clusterMs`, or from now if that is later, at `scale` times real speed. */
   set(clusterMs: number, scale: number): void {
-    if (!(scale > 0 && scale <= scaleMax))
-      throw new RangeError(`a clock can be scaled by more than 0 and at most ${scaleMax}, not by ${scale}`)
+    if (!(scale > 0 && scale <= scaleMax)) throw new RangeError(`the clock scale must be above 0 and at most ${scaleMax}, not ${scale}`)
     const nowMs = this.nowMs()
     this.#write(Math.max(clusterMs, nowMs) + this.#backMs, scale)
   }

@@ -28,7 +28,7 @@ t.test('a configuration that is wrong says where', async t => {
     [fileOf(), /^authorizers: at least one/],
     [fileOf({ type: 'ABAC', name: 'a' }), /^authorizers\[0\]\.type: must be/],
     [fileOf({ type: 'RBAC' }), /\.name: is missing/],
-    [fileOf({ type: 'RBAC', name: 'a' }, { type: 'RBAC', name: 'b' }), /authorizers\[1\]\.type: RBAC is there twice/],
+    [fileOf({ type: 'RBAC', name: 'a' }, { type: 'RBAC', name: 'b' }), /authorizers\[1\]\.type: RBAC is listed twice/],
     [fileOf({ type: 'RBAC', name: 'a', webhook }), /may only be specified when type=Webhook/],
     [fileOf({ type: 'Webhook', name: 'a' }), /required when type=Webhook/],
     [changed({ timeout: '31s' }), /webhook\.timeout: must be > 0s and <= 30s/],

@@ -52,7 +52,7 @@ export function time(date: Date): Buffer {
 /** The values that stand one after the other. Throws if the last is cut off. */
 export function read(bytes: Buffer): readonly Der[] {
   const values = readDer(bytes)
-  if (values === undefined) throw new Error('it is no DER')
+  if (values === undefined) throw new Error('it is not valid DER')
   return values
 }
 

@@ -72,7 +72,7 @@ export function withKey<T>(
     if (algorithm === 'ECDSA' && namedCurve !== undefined) return generateKeyPair('ec', { namedCurve }, take)
     if (algorithm === 'RSA' && sizeBits >= rsaBits.min && sizeBits <= rsaBits.max)
       return generateKeyPair('rsa', { modulusLength: sizeBits }, take)
-    done(new Error(`no key of ${algorithm} has ${sizeBits} bits`))
+    done(new Error(`${algorithm} keys cannot have ${sizeBits} bits`))
   } catch (error) {
     done(error as Error)
   }
@@ -82,7 +82,7 @@ export function withKey<T>(
 export function examine({ certPem, keyPem, order }: ExaminedCertificate): CertificateFacts {
   const certificate = new X509Certificate(certPem)
   const key = createPrivateKey(keyPem)
-  if (!certificate.checkPrivateKey(key)) throw new Error('the private key is not that of the certificate')
+  if (!certificate.checkPrivateKey(key)) throw new Error('the private key does not match the certificate')
   const facts = { fromMs: Date.parse(certificate.validFrom), untilMs: Date.parse(certificate.validTo), isAuthority: certificate.ca }
   if (order === undefined) return { ...facts, differs: [] }
   const { subject, extensions } = partsOf(certificate)
@@ -181,6 +181,6 @@ function namesExtension({ names, subject }: Pick<IssueOrder, 'names' | 'subject'
 const nameTags: Readonly<Record<CertificateName['kind'], number>> = { email: 1, dns: 2, uri: 6, ip: 7 }
 
 function nameBytes({ kind, value }: CertificateName): Buffer {
-  if (kind === 'ip' && isIP(value) === 0) throw new Error(`${JSON.stringify(value)} is no address`)
+  if (kind === 'ip' && isIP(value) === 0) throw new Error(`${JSON.stringify(value)} is not an IP address`)
   return numbered(nameTags[kind], kind === 'ip' ? addressBytes(value) : Buffer.from(value), true)
 }

@@ -33,7 +33,7 @@ export const standIns: Plugin = {
 
 const faultOfName = (name: string): string | undefined =>
   isOwnNodeName(name)
-    ? `names such as ${name} are those of kabuki's own nodes: join under another, with kubeadm join --node-name`
+    ? `names such as ${name} are reserved for kabuki's own nodes: choose another with kubeadm join --node-name`
     : undefined
 
 function faultOfNode({ call, object, old }: Admission, gates: Gates): string | undefined {
@@ -41,7 +41,7 @@ function faultOfNode({ call, object, old }: Admission, gates: Gates): string | u
   if (name === undefined) return undefined
   const [node, before] = [object as Node, old as Node | undefined]
   if (node.metadata.labels?.[standInLabel] !== before?.metadata.labels?.[standInLabel])
-    return `the label ${standInLabel} is kabuki's to give`
+    return `the label ${standInLabel} is reserved for kabuki`
   const version = node.status?.nodeInfo?.kubeletVersion
   return faultOfName(name) ?? (version === before?.status?.nodeInfo?.kubeletVersion ? undefined : skewFault(version ?? '', gates))
 }

@@ -133,10 +133,10 @@ const isWild = (name: string): boolean => name.startsWith('*.')
 function nameFault(name: string): string | undefined {
   if (name !== name.toLowerCase()) return 'must be in lower case'
   if (name === '*') return "use '*.' for the core group, or '*.*' for all resources"
-  if (unnamed.includes(name)) return 'is no resource of the API, and cannot be encrypted'
+  if (unnamed.includes(name)) return 'is not an API resource and cannot be encrypted'
   const group = groupOf(name)
   if (group === 'events.k8s.io') return "is stored as events of the core group: use 'events'"
-  if (group === 'extensions') return 'is a group that is no longer there'
+  if (group === 'extensions') return 'is a group that has been removed'
   return group === '*' && name !== '*.*' ? "a resource of all groups makes no sense: use 'resource.group'" : undefined
 }
 
@@ -150,7 +150,7 @@ function checkOverlap(fields: Fields, names: readonly string[]): void {
 /** What comes first decides, so that what comes later would never count. */
 function maskedBy(name: string, earlier: ReadonlyMap<string, unknown>): string | undefined {
   const masks = [`*.${groupOf(name)}`, '*.*'].find(wild => wild !== name && earlier.has(wild))
-  return masks === undefined ? undefined : `is masked by ${JSON.stringify(masks)}, which stands before it`
+  return masks === undefined ? undefined : `is masked by ${JSON.stringify(masks)}, which is listed before it`
 }
 
 /** Used for resources that the configuration does not name. */
