@@ -40,9 +40,7 @@ export function snapshotDue(
   return applied.index - applied.snapshotIndex >= times * entriesMax || applied.bytesSinceSnapshot >= times * bytesMax
 }
 
-/**
- * Saves the state as of this call, over several turns if it is large, because a member that is silent for tenths of a second is deposed.
- */
+/** Saves the state as of this call, over several turns if it is large: a leader that is silent for tenths of a second is deposed. */
 export function* takeSnapshot(ctx: Context<StoreMemberProtocol, any>, replica: Replica): Flow<void> {
   replica.snapshotting = true
   const meta = replica.raft.snapshotMeta(replica.applied.index)

@@ -7,9 +7,7 @@ import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
 
 export interface Delivery {
-  /**
-   * With `batch`, requests do not wait. With `blocking`, they do. With `blocking-strict`, they also fail if their arrival cannot be logged.
-   */
+  /** `batch` does not delay requests, and `blocking` does. `blocking-strict` also fails a request if its arrival cannot be logged. */
   readonly mode: 'batch' | 'blocking' | 'blocking-strict'
   readonly waitingMax: number
   readonly batchEventsMax: number
