@@ -55,7 +55,7 @@ t.test('an address that will not do is refused', { timeout }, async t => {
     [/does not have that address/, b.address],
     [/unspecified/, '0.0.0.0'],
     [/loopback/, '127.0.0.1'],
-    [/no IP address/, 'a.example'],
+    [/not an IP address/, 'a.example'],
     [/all rights/, a.address, '--authorization-mode', 'AlwaysAllow'],
     [/cannot reach Services/, a.address, '--service-cluster-ip-range', '127.30.0.0/16']
   ] as const)

@@ -193,7 +193,7 @@ else {
     )
     for (const { code, stderr } of misfits) {
       t.equal(code, 1)
-      t.match(stderr, /the certificates and etcd do not fit at https:\/\/127\.0\.0\.1:/)
+      t.match(stderr, /the certificates do not work with etcd at https:\/\/127\.0\.0\.1:/)
     }
     const cluster = await started
     t.teardown(() => cluster.end())

@@ -64,18 +64,18 @@ function requestOf(node: string, signer: string, usage: string, hosts?: string):
 }
 
 t.test('a kubelet cannot pass for one of kabuki’s, and needs a version that fits', async t => {
-  await t.rejects(far.create(nodeOf('far', 'v1.30.1')), /kubelet v1\.30\.1 does not fit/)
-  await t.rejects(far.create(nodeOf('far', 'v1.34.3', { [standIn]: 'true' })), /is kabuki's to give/)
+  await t.rejects(far.create(nodeOf('far', 'v1.30.1')), /kubelet v1\.30\.1 is not supported/)
+  await t.rejects(far.create(nodeOf('far', 'v1.34.3', { [standIn]: 'true' })), /is reserved for kabuki/)
   const impostor = new Client(await cluster.kubeconfigFor({ user: 'system:node:worker-7', groups: ['system:nodes'] }))
   t.teardown(() => impostor.close())
-  await t.rejects(impostor.create(nodeOf('worker-7')), /those of kabuki's own nodes/)
+  await t.rejects(impostor.create(nodeOf('worker-7')), /reserved for kabuki's own nodes/)
   t.strictSame(await taintsOf('worker-1'), [], 'none of that was a first real node')
 })
 
 t.test('the first real kubelet taints the stand-ins, once', async t => {
   await far.create(nodeOf('far'))
   await until('worker-1 is tainted', async () => (await taintsOf('worker-1')).includes(standIn), limitMs)
-  await t.rejects(merge('/api/v1/nodes/far/status', { status: { nodeInfo: { kubeletVersion: 'v1.35.0' } } }, far), /does not fit/)
+  await t.rejects(merge('/api/v1/nodes/far/status', { status: { nodeInfo: { kubeletVersion: 'v1.35.0' } } }, far), /is not supported/)
   t.strictSame(await taintsOf(await cluster.nodes.add()), [standIn], 'a later one has it from the start')
   await merge('/api/v1/nodes/worker-2', { spec: { taints: null } })
   t.match(await kabuki('join-command', '-o', 'json'), { stdout: /"tainted": 1,/ }, 'one that was opened stays open')
@@ -105,7 +105,7 @@ t.test('a token asks for certificates, but for no name of kabuki’s and no vers
         .end(JSON.stringify(requestOf(node, 'kube-apiserver-client-kubelet', 'client auth')))
     })
   t.match(await ask('m1-worker-1', 'v1.34.3'), /^403 .*--node-name/)
-  t.match(await ask('near', 'v1.35.1'), /^403 .*does not fit/)
+  t.match(await ask('near', 'v1.35.1'), /^403 .*is not supported/)
   t.strictSame((await get(requests)).items, [])
   t.match(await ask('near', 'v1.31.0'), /^201/)
   await cluster.clock.advance(11 * 60_000)

@@ -135,9 +135,9 @@ t.test('a pod gets no more than its image allows', onlyLong, async t => {
     { volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }] },
     { volumes: [{ name: 'tmp', hostPath: { path: '/tmp' } }] }
   )
-  await waitsWith('other', /runs no other command/)
+  await waitsWith('other', /cannot run another command/)
   await waitsWith('options', /may not set its NODE_OPTIONS/)
-  await waitsWith('node-files', /takes no hostPath/)
+  await waitsWith('node-files', /hostPath volumes, devices/)
   await runPod('plain', {})
   await told('plain')
   t.not((await cluster.kubectl('exec', 'plain', '--', 'cat', `${examples}/server.py`)).code, 0, 'exec sees no file of the host')

@@ -79,7 +79,7 @@ t.test('the state of a cluster is saved, running or stopped, and restored as ano
     const save = (...flags: string[]) => runNode([command, 'store', 'save', broken, '--data-dir', source.dataDir, ...flags])
     const whole = await save()
     t.equal(whole.code, 1)
-    t.match(whole.stderr, /only 1 of 3 members can be read whole \(control-0\/store: the log is missing; control-2/)
+    t.match(whole.stderr, /only 1 of 3 members are fully readable \(control-0\/store: the log is missing; control-2/)
     t.match((await save('--accept-loss')).stdout, /^saved revision .*\nAcknowledged writes may be missing/)
   })
 })

@@ -68,7 +68,7 @@ t.test('a cluster names the version that its clients need, and is upgraded to it
     t.strictSame(files(), before, 'nothing has changed')
   }
   await isRefused('1.36', /cannot\sskip.*version\s1\.35/s)
-  await isRefused('1.99', /KABUKI_KUBERNETES_VERSION: kabuki has no Kubernetes "1.99"/)
+  await isRefused('1.99', /KABUKI_KUBERNETES_VERSION: kabuki does not support Kubernetes "1.99"/)
 
   cluster = await TestCluster.up({ dataDir, args: small, env: { KABUKI_KUBERNETES_VERSION: '1.35' } })
   t.equal(await hostname(), 'a')

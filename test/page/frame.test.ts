@@ -72,7 +72,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
   await t.test('a damaged file says why, and leaves what was shown; a whole one takes its place', async t => {
     const choose = text => page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from(text) })
     await choose(trace.slice(0, 500))
-    await page.getByText(/line \d is not whole/).waitFor()
+    await page.getByText(/line \d is incomplete/).waitFor()
     t.equal(await page.locator('.source').textContent(), 'three stores')
     await choose(trace.replace('three stores', 'another'))
     await page.getByText('another').waitFor()

@@ -128,5 +128,5 @@ t.test('what stands before a mark is taken whole or not at all', async t => {
   t.equal(wholes.length, 2)
   t.equal(reader.head.title, 'a test')
   t.throws(() => reader.take(`{"what":"nonsense"}\n${markLine('x.3')}`), /line/)
-  t.throws(() => new StreamReader().take(`<html>\n${markLine('')}`), /no trace/)
+  t.throws(() => new StreamReader().take(`<html>\n${markLine('')}`), /not a trace/)
 })
