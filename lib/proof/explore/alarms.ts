@@ -2,6 +2,7 @@
 
 import { addTo } from '../../runtime/std/index.js'
 import { differencesOf } from './differences.js'
+import { type Oracle, type OracleName, ranks, type StepContext, type Symptom } from './oracle.js'
 import { commands } from './oracles/commands.js'
 import { counts } from './oracles/counts.js'
 import { crash } from './oracles/crash.js'
@@ -14,8 +15,7 @@ import { refused, restless } from './oracles/rest.js'
 import { state } from './oracles/state.js'
 import type { Reading } from './reading.js'
 import { type Reference, readingOf } from './reference.js'
-import type { PlayedStep, Run, Stretch } from './run.js'
-import { type Oracle, type OracleName, ranks, type Scene, type Symptom } from './scene.js'
+import type { Phase, RecordedStep, Run } from './run.js'
 import type { State } from './state.js'
 
 /** These compare with the reference, so they have nothing to say of a step that the operator was kept from seeing. */
@@ -38,10 +38,10 @@ export interface Alarm {
 export function alarmsOf(reference: Reference, run: Run, control?: Run): Alarm[] {
   const alarms: Alarm[] = []
   for (const step of run.steps)
-    for (const stretch of run.plan?.kind === 'restart' && step.restart !== undefined ? [step, step.restart] : [step]) {
-      const scene = sceneOf(reference, run, step, stretch, control)
-      if (scene === undefined) continue
-      const symptoms = [...(step.isUnseen ? [] : oracles), ...ofAnyStep].flatMap(oracle => oracle(scene)).sort(byRank)
+    for (const phase of run.plan?.kind === 'restart' && step.restart !== undefined ? [step, step.restart] : [step]) {
+      const context = contextOf(reference, run, step, phase, control)
+      if (context === undefined) continue
+      const symptoms = [...(step.isUnseen ? [] : oracles), ...ofAnyStep].flatMap(oracle => oracle(context)).sort(byRank)
       const byExcuse = new Map<string | undefined, Symptom[]>()
       // What excuses the cause excuses all that follows from it.
       const ofCause = symptoms[0]?.rank === 'deaf' ? symptoms[0].excuse : undefined
@@ -49,9 +49,9 @@ export function alarmsOf(reference: Reference, run: Run, control?: Run): Alarm[]
       const wrong = byExcuse.get(undefined)
       // Beside something that is wrong, what could be excused is more likely its consequence.
       const groups = wrong === undefined ? [...byExcuse.values()] : [wrong]
-      alarms.push(...groups.map(group => alarmOf(scene, group as [Symptom, ...Symptom[]])))
+      alarms.push(...groups.map(group => alarmOf(context, group as [Symptom, ...Symptom[]])))
       // All that comes after a wrong state follows from it.
-      if (wrong !== undefined && state(scene).some(({ excuse }) => excuse === undefined)) return alarms
+      if (wrong !== undefined && state(context).some(({ excuse }) => excuse === undefined)) return alarms
     }
   return alarms
 }
@@ -62,50 +62,50 @@ export function isExpected(reference: Reference, run: Run): boolean {
   return step === undefined || step.isUnseen || isRight(reference, run, step, step.restart ?? step)
 }
 
-export function isRight(reference: Reference, run: Run, step: PlayedStep, stretch: Stretch): boolean {
-  const scene = sceneOf(reference, run, step, stretch, undefined)
-  if (scene === undefined) return true
-  const open = [...state(scene), ...[masked, counts, commands].flatMap(oracle => oracle(scene)).filter(({ mayHeal }) => mayHeal)]
+export function isRight(reference: Reference, run: Run, step: RecordedStep, phase: Phase): boolean {
+  const context = contextOf(reference, run, step, phase, undefined)
+  if (context === undefined) return true
+  const open = [...state(context), ...[masked, counts, commands].flatMap(oracle => oracle(context)).filter(({ mayHeal }) => mayHeal)]
   return open.every(({ excuse }) => excuse !== undefined)
 }
 
-function sceneOf(reference: Reference, run: Run, step: PlayedStep, stretch: Stretch, control: Run | undefined): Scene | undefined {
+function contextOf(reference: Reference, run: Run, step: RecordedStep, phase: Phase, control: Run | undefined): StepContext | undefined {
   const expected = reference.steps.get(step.name)
   if (expected === undefined) return undefined
   const reading = readingOf(reference, run)
   const before = run.steps.slice(0, run.steps.indexOf(step))
-  const isStepOfFault = run.fired?.step === step.name && (run.plan?.kind !== 'restart' || stretch !== step)
+  const isStepOfFault = run.fired?.step === step.name && (run.plan?.kind !== 'restart' || phase !== step)
   const hasFired = isStepOfFault || before.some(({ name }) => name === run.fired?.step)
   return {
     reference,
     expected,
     reading,
     step,
-    stretch,
+    phase,
     fault: hasFired ? run.plan?.kind : undefined,
     isStepOfFault,
     unseen: before.findLast(({ isUnseen }) => isUnseen),
     isAfterUnseen: before.at(-1)?.isUnseen === true,
     shorter: control && shorterOf(readingOf(reference, control), reading, step),
-    differences: step.isUnseen ? [] : differencesOf(reference, expected, reading.state(stretch))
+    differences: step.isUnseen ? [] : differencesOf(reference, expected, reading.state(phase))
   }
 }
 
 /** It is of use only if the user's own objects are the same in it: a step that makes something cannot be left out. */
-function shorterOf(control: Reading, reading: Reading, step: PlayedStep): State | undefined {
+function shorterOf(control: Reading, reading: Reading, step: RecordedStep): State | undefined {
   const same = control.run.steps.find(({ name }) => name === step.name)
-  const usersOf = (its: Reading, stretch: Stretch): string =>
-    [...its.state(stretch)]
+  const usersOf = (its: Reading, phase: Phase): string =>
+    [...its.state(phase)]
       .filter(([, { objects }]) => objects.some(one => its.lifeOf(one)?.creation === undefined && one.apiVersion.includes('.')))
       .map(([key]) => key)
       .join()
   return same !== undefined && usersOf(control, same) === usersOf(reading, step) ? control.state(same) : undefined
 }
 
-function alarmOf({ step, stretch, fault }: Scene, symptoms: [Symptom, ...Symptom[]]): Alarm {
+function alarmOf({ step, phase, fault }: StepContext, symptoms: [Symptom, ...Symptom[]]): Alarm {
   const [{ oracle, id, title, rank, excuse }] = symptoms
   const alarm = { oracle, key: id, title, step: step.name, symptoms, isNote: excuse !== undefined, isBeforeFault: fault === undefined }
-  if (stretch === step || ranks.indexOf(rank) <= ranks.indexOf('deaf')) return alarm
+  if (phase === step || ranks.indexOf(rank) <= ranks.indexOf('deaf')) return alarm
   return { ...alarm, oracle: 'restart', title: `A restart at rest changes something: ${title}` }
 }
 

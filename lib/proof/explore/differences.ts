@@ -1,7 +1,7 @@
 // Differences: in what a state is not the reference's, masks aside.
 
+import type { Difference } from './oracle.js'
 import type { Expected, Reference } from './reference.js'
-import type { Difference } from './scene.js'
 import type { State } from './state.js'
 
 export function differencesOf({ anyValue }: Reference, { samples, isOptional }: Expected, state: State): Difference[] {

@@ -2,10 +2,10 @@
 // if the alarm repeats with it and not without.
 
 import { type Alarm, alarmsOf, isRight } from './alarms.js'
+import { type OracleName, ranks, type Symptom } from './oracle.js'
 import type { Plan } from './plan.js'
 import type { Reference } from './reference.js'
 import type { Run } from './run.js'
-import { type OracleName, ranks, type Symptom } from './scene.js'
 import { type Generalising, generalOf } from './siblings.js'
 
 export interface Trial {

@@ -2,36 +2,36 @@
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { isExtra } from './differences.js'
+import type { Difference, StepContext } from './oracle.js'
 import type { Reading } from './reading.js'
-import { type Stretch, stretchesOf } from './run.js'
-import type { Difference, Scene } from './scene.js'
+import { type Phase, phasesOf } from './run.js'
 import { fieldsOf } from './state.js'
 
 const failuresMin = 3
 
-export function harmOf({ reading, stretch, expected }: Scene, difference: Difference): string | undefined {
+export function harmOf({ reading, phase, expected }: StepContext, difference: Difference): string | undefined {
   const { key, path } = difference
   const [{ reading: usual, step }] = expected.samples
-  const orElse = (write: HistoryEntry | undefined) => keepsFailing(reading, stretch) ?? neverCame(usual, write)
+  const orElse = (write: HistoryEntry | undefined) => keepsFailing(reading, phase) ?? neverCame(usual, write)
   if (path !== undefined) {
     // A value that the reference had on its way is not the harm. That it stays is.
     const isOnTheWay = writeThatSet(usual, step, key, path, difference.actual) !== undefined
-    const write = isOnTheWay ? undefined : writeThatSet(reading, stretch, key, path, difference.actual)
+    const write = isOnTheWay ? undefined : writeThatSet(reading, phase, key, path, difference.actual)
     return didIt(reading, write) ?? orElse(writeThatSet(usual, step, key, path, difference.expected))
   }
-  const made = (by: Reading, within: Stretch) =>
-    [...by.lives.values()].findLast(life => life.key === key && life.born?.stretch === within && life.ended?.stretch !== within)?.creation
-  const deleted = (by: Reading, within: Stretch) => {
+  const made = (by: Reading, within: Phase) =>
+    [...by.lives.values()].findLast(life => life.key === key && life.born?.phase === within && life.ended?.phase !== within)?.creation
+  const deleted = (by: Reading, within: Phase) => {
     const life = by.endedIn(within).findLast(one => one.key === key)
     return life?.deletion ?? by.writerOf(life?.ended?.revision ?? 0)
   }
   return isExtra(difference)
-    ? (didIt(reading, made(reading, stretch)) ?? orElse(deleted(usual, step)))
-    : (didIt(reading, deleted(reading, stretch)) ?? orElse(made(usual, step)))
+    ? (didIt(reading, made(reading, phase)) ?? orElse(deleted(usual, step)))
+    : (didIt(reading, deleted(reading, phase)) ?? orElse(made(usual, step)))
 }
 
 /** The request at which the operator is stuck: its last that failed, if that has failed before and never worked since. */
-function keepsFailing(reading: Reading, { requests }: Stretch): string | undefined {
+function keepsFailing(reading: Reading, { requests }: Phase): string | undefined {
   const last = requests.findLast(({ code, fault }) => code >= 400 && fault === undefined)
   if (last === undefined) return undefined
   const text = reading.textOf(last)
@@ -45,14 +45,14 @@ export const neverCame = (reading: Reading, write: HistoryEntry | undefined): st
   write && `${reading.textOf(write)} never came`
 
 /** The operator's last write in the stretch that gave the field this value. Being made without a field sets nothing. */
-function writeThatSet(reading: Reading, stretch: Stretch, key: string, path: string, value: string | undefined): HistoryEntry | undefined {
-  const living = new Set(stretch.objects.map(({ metadata }) => metadata.uid ?? ''))
-  const changes = stretchesOf(reading.run)
+function writeThatSet(reading: Reading, phase: Phase, key: string, path: string, value: string | undefined): HistoryEntry | undefined {
+  const living = new Set(phase.objects.map(({ metadata }) => metadata.uid ?? ''))
+  const changes = phasesOf(reading.run)
     .flatMap(one => one.changes)
-    .filter(({ object, revision }) => revision <= (stretch.changes.at(-1)?.revision ?? 0) && reading.names.key(object) === key)
+    .filter(({ object, revision }) => revision <= (phase.changes.at(-1)?.revision ?? 0) && reading.names.key(object) === key)
   const values = changes.map(({ object }) => fieldsOf(object, text => reading.names.text(text, living)).get(path))
   const last = changes.findLast(
     ({ type }, at) => values[at] === value && (type === 'created' ? value !== undefined : values[at - 1] !== value)
   )
-  return last !== undefined && stretch.changes.includes(last) ? reading.writerOf(last.revision) : undefined
+  return last !== undefined && phase.changes.includes(last) ? reading.writerOf(last.revision) : undefined
 }

@@ -12,7 +12,7 @@ export { counted, type Refusal, type Report, refusedReport, reportOf } from './r
 export { reportText } from './report-text.js'
 export { isBackground, resourceOf, stepsUser } from './requests.js'
 export { Rights, type RightsReport } from './rights.js'
-export type { Change, Mark, OperatorExit, PlayedStep, Run, Stretch } from './run.js'
+export type { Change, Mark, OperatorExit, Phase, RecordedStep, Run } from './run.js'
 export { generalOf } from './siblings.js'
 export { isBlind } from './sight.js'
 export { traceOf } from './trace.js'

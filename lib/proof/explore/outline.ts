@@ -5,7 +5,7 @@ import type { ApiObject } from '../../kubernetes/object/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
 import type { WriteName } from './plan.js'
 import { resourceOf, stepsUser, targetOf } from './requests.js'
-import type { PlayedStep, Run } from './run.js'
+import type { RecordedStep, Run } from './run.js'
 
 export interface Outline {
   readonly steps: readonly StepOutline[]
@@ -16,7 +16,7 @@ export interface Outline {
 /** Resources are named as in RBAC. */
 export interface StepOutline {
   readonly name: string
-  readonly role: PlayedStep['role']
+  readonly role: RecordedStep['role']
   /** The operator's writes that change something, in the order of the first run. */
   readonly writes: readonly WriteName[]
   readonly watched: readonly string[]
@@ -74,7 +74,7 @@ function shared(a: StepOutline, b: StepOutline): StepOutline {
 }
 
 function stepOf(run: Run, at: number, plain: (name: string) => string): StepOutline {
-  const { name, role, requests, changes, watched } = run.steps[at] as PlayedStep
+  const { name, role, requests, changes, watched } = run.steps[at] as RecordedStep
   const soFar = run.steps.slice(0, at + 1)
   const revisions = new Set(changes.map(({ revision }) => revision))
   const entries = run.history.filter(({ revision }) => revision !== undefined && revisions.has(revision))
@@ -107,7 +107,7 @@ function writesOf(requests: readonly HistoryEntry[], plain: (name: string) => st
   })
 }
 
-function childrenOf(steps: readonly PlayedStep[], plain: (name: string) => string): Made[] {
+function childrenOf(steps: readonly RecordedStep[], plain: (name: string) => string): Made[] {
   const makers = new Map(steps.flatMap(({ requests }) => requests.map(entry => [entry.revision, entry] as const)))
   const alive = new Map(steps.at(-1)?.objects.map(object => [object.metadata.uid, object]))
   return steps

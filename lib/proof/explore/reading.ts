@@ -7,7 +7,7 @@ import { addTo } from '../../runtime/std/index.js'
 import { type NamePatterns, Names, noPatterns } from './names.js'
 import { wordsFilling } from './patterns.js'
 import { objectName } from './requests.js'
-import { type PlayedStep, type Run, type Stretch, stretchesOf } from './run.js'
+import { type Phase, phasesOf, type RecordedStep, type Run } from './run.js'
 import { isDerived, type State, stateOf } from './state.js'
 
 /** What is random or ignored in all runs of one exploration. It is learnt from those without faults. */
@@ -29,8 +29,8 @@ export interface Life {
   readonly kind: string
   readonly isCustom: boolean
   /** Absent: it was there before the run. */
-  readonly born?: { readonly stretch: Stretch; readonly revision: number }
-  ended?: { readonly stretch: Stretch; readonly revision: number }
+  readonly born?: { readonly phase: Phase; readonly revision: number }
+  ended?: { readonly phase: Phase; readonly revision: number }
   /** The operator's requests, if it was the operator that did it. */
   readonly creation?: HistoryEntry | undefined
   deletion?: HistoryEntry | undefined
@@ -52,31 +52,31 @@ export class Reading {
   readonly lives = new Map<string, Life>()
   readonly #vocabulary: Vocabulary
   readonly #writers = new Map<number, HistoryEntry>()
-  readonly #commands = new Map<Stretch, ReadonlyMap<string, Executions>>()
-  readonly #states = new Map<Stretch, State>()
+  readonly #commands = new Map<Phase, ReadonlyMap<string, Executions>>()
+  readonly #states = new Map<Phase, State>()
 
   constructor(run: Run, vocabulary: Vocabulary) {
-    const stretches = stretchesOf(run)
-    const forms = stretches.flatMap(({ changes }) => changes.map(({ object }) => object))
+    const phases = phasesOf(run)
+    const forms = phases.flatMap(({ changes }) => changes.map(({ object }) => object))
     this.run = run
     this.names = new Names([...(run.secrets ?? []), ...forms], vocabulary.names)
     this.#vocabulary = vocabulary
-    for (const request of stretches.flatMap(({ requests }) => requests))
+    for (const request of phases.flatMap(({ requests }) => requests))
       for (const { revision } of request.changes) this.#writers.set(revision, request)
     const going = new Set<string>()
-    for (const stretch of stretches) this.#follow(stretch, going)
+    for (const phase of phases) this.#follow(phase, going)
   }
 
-  state(stretch: Stretch): State {
+  state(phase: Phase): State {
     const { ignore, counters } = this.#vocabulary
     const isIgnored = ignore.length + counters.length === 0 ? undefined : (text: string) => this.#isIgnored(text)
-    const state = this.#states.get(stretch) ?? stateOf(stretch.objects, this.names, isIgnored)
-    this.#states.set(stretch, state)
+    const state = this.#states.get(phase) ?? stateOf(phase.objects, this.names, isIgnored)
+    this.#states.set(phase, state)
     return state
   }
 
   /** The state at the end of the step before. Undefined for the first. */
-  stateBefore(step: PlayedStep): State | undefined {
+  stateBefore(step: RecordedStep): State | undefined {
     const previous = this.run.steps[this.run.steps.indexOf(step) - 1]
     return previous && this.state(previous)
   }
@@ -91,25 +91,25 @@ export class Reading {
   }
 
   /** Those that ended in the stretch. */
-  endedIn(stretch: Stretch): Life[] {
-    return [...this.lives.values()].filter(({ ended }) => ended?.stretch === stretch)
+  endedIn(phase: Phase): Life[] {
+    return [...this.lives.values()].filter(({ ended }) => ended?.phase === phase)
   }
 
   /** The custom objects of the user's that the step deleted, and that the operator then made anew. */
-  revivedIn(stretch: Stretch): Life[] {
-    const deleted = this.endedIn(stretch).filter(({ isCustom, born, creation }) => isCustom && born !== undefined && creation === undefined)
-    const made = [...this.lives.values()].filter(({ born, creation }) => born?.stretch === stretch && creation !== undefined)
-    return made.filter(({ key, ended }) => ended?.stretch !== stretch && deleted.some(life => life.key === key && !key.includes('*')))
+  revivedIn(phase: Phase): Life[] {
+    const deleted = this.endedIn(phase).filter(({ isCustom, born, creation }) => isCustom && born !== undefined && creation === undefined)
+    const made = [...this.lives.values()].filter(({ born, creation }) => born?.phase === phase && creation !== undefined)
+    return made.filter(({ key, ended }) => ended?.phase !== phase && deleted.some(life => life.key === key && !key.includes('*')))
   }
 
   /** By their text, as `exec default/web-0: reload`. */
-  commands(stretch: Stretch): ReadonlyMap<string, Executions> {
-    const known = this.#commands.get(stretch)
+  commands(phase: Phase): ReadonlyMap<string, Executions> {
+    const known = this.#commands.get(phase)
     if (known !== undefined) return known
     const { names } = this
     const everybody = new Set(this.lives.keys())
     const pods = new Map<string, string[]>()
-    for (const { namespace, name, command = [] } of stretch.commands) {
+    for (const { namespace, name, command = [] } of phase.commands) {
       const text = `exec ${names.name(namespace)}/${names.name(name)}: ${names.text(names.withoutSecrets(command.join(' ')), everybody)}`
       const plain = this.#vocabulary.commands.find(pattern => wordsFilling(pattern, text) !== undefined) ?? text
       if (!this.#isIgnored(plain)) addTo(pods, plain, name)
@@ -117,7 +117,7 @@ export class Reading {
     const commands = new Map(
       [...pods].map(([text, all]) => [text, { pods: new Set(all).size, times: Math.ceil(all.length / new Set(all).size) }])
     )
-    this.#commands.set(stretch, commands)
+    this.#commands.set(phase, commands)
     return commands
   }
 
@@ -131,8 +131,8 @@ export class Reading {
     return counters.includes(text) || ignore.some(pattern => containsPattern(text, pattern))
   }
 
-  #follow(stretch: Stretch, going: Set<string>): void {
-    for (const { type, revision, object } of stretch.changes) {
+  #follow(phase: Phase, going: Set<string>): void {
+    for (const { type, revision, object } of phase.changes) {
       const { uid = '', ownerReferences = [], deletionTimestamp } = object.metadata
       const writer = this.writerOf(revision)
       const isDoomed = type === 'created' && ownerReferences.length > 0 && ownerReferences.every(owner => going.has(owner.uid))
@@ -141,12 +141,12 @@ export class Reading {
       if (life === undefined) {
         const key = this.names.key(object)
         if (isDerived(object, this.names) || this.#isIgnored(key)) continue
-        const birth = type === 'created' && { born: { stretch, revision }, creation: writer }
+        const birth = type === 'created' && { born: { phase, revision }, creation: writer }
         life = { key, kind: object.kind, isCustom: isCustom(object), isDoomed, ...birth }
         this.lives.set(uid, life)
       }
       if (writer?.verb.startsWith('delete')) life.deletion ??= writer
-      if (type === 'deleted') life.ended = { stretch, revision }
+      if (type === 'deleted') life.ended = { phase, revision }
     }
   }
 }

@@ -7,7 +7,7 @@ import { addTo } from '../../runtime/std/index.js'
 import { countersOf } from './counters.js'
 import { patternsOf, wordsFilling } from './patterns.js'
 import { plainVocabulary, Reading, type Vocabulary } from './reading.js'
-import type { PlayedStep, Run } from './run.js'
+import type { RecordedStep, Run } from './run.js'
 import { isVital, type State } from './state.js'
 
 export interface Reference {
@@ -33,7 +33,7 @@ export interface Expected {
 
 export interface Sample {
   readonly reading: Reading
-  readonly step: PlayedStep
+  readonly step: RecordedStep
   readonly state: State
 }
 
@@ -184,10 +184,10 @@ function stateFacts(state: State): string[] {
 }
 
 /** How often a controller of Kubernetes makes a pod on its way is a matter of timing, and so is what is made for an owner that goes. */
-function effectFacts(reading: Reading, step: PlayedStep): string[] {
+function effectFacts(reading: Reading, step: RecordedStep): string[] {
   const ended = reading.endedIn(step).filter(({ isDoomed }) => !isDoomed)
-  const older = ended.filter(({ born }) => born?.stretch !== step)
-  const brief = step.role === 'delete' ? [] : ended.filter(({ born, creation }) => born?.stretch === step && creation !== undefined)
+  const older = ended.filter(({ born }) => born?.phase !== step)
+  const brief = step.role === 'delete' ? [] : ended.filter(({ born, creation }) => born?.phase === step && creation !== undefined)
   return [
     ...older.map(({ key }) => `${older.filter(other => other.key === key).length} of ${key} deleted`),
     ...brief.map(({ key }) => `${key} is made and deleted`),

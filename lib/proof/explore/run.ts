@@ -12,7 +12,7 @@ export interface Run {
   /** Absent: the fault did not fire. The revision is the store's when the fault began. */
   readonly fired?: { readonly step: string; readonly revision: number }
   /** A prefix of all steps: a run ends after the first step that ends wrong, or some steps after its fault. */
-  readonly steps: readonly PlayedStep[]
+  readonly steps: readonly RecordedStep[]
   /** The operator's exits that the player did not cause. It starts the operator again, as a kubelet would, a few times. */
   readonly exits: readonly OperatorExit[]
   /** This process could not renew its lease, which ran out in real time. Another process had taken it by that revision. */
@@ -33,7 +33,7 @@ export interface Run {
   readonly ms: number
 }
 
-export interface PlayedStep extends Stretch {
+export interface RecordedStep extends Phase {
   readonly name: string
   /** `start`: the operator begins, and nothing is applied. `delete` and `again` are added after the user's steps. */
   readonly role: 'start' | 'user' | 'delete' | 'again'
@@ -50,11 +50,11 @@ export interface PlayedStep extends Stretch {
   /** The API refused the step itself until patience ended. */
   readonly refusal?: string
   /** What a restart at rest led to. There is one in plans of that kind, and after a step that ended wrong. */
-  readonly restart?: Stretch
+  readonly restart?: Phase
 }
 
 /** A step, or the restart after one: what happened in it, and how it ended. */
-export interface Stretch {
+export interface Phase {
   /** The writes of all the operator's processes, also those that failed or changed nothing, and whatever it was denied. */
   readonly requests: readonly HistoryEntry[]
   readonly changes: readonly Change[]
@@ -70,8 +70,7 @@ export interface Stretch {
 }
 
 /** The steps and their restarts, in the order in which they were played. */
-export const stretchesOf = ({ steps }: Run): Stretch[] =>
-  steps.flatMap(step => (step.restart === undefined ? [step] : [step, step.restart]))
+export const phasesOf = ({ steps }: Run): Phase[] => steps.flatMap(step => (step.restart === undefined ? [step] : [step, step.restart]))
 
 /** A change in the store, by anybody. Events, leases and nodes are left out. */
 export interface Change {

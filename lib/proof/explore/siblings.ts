@@ -4,9 +4,9 @@
 // at most in what the user named: an object, a namespace, or an item of a list. Objects that the reference lacks have no siblings.
 
 import { isMap } from '../../kubernetes/object/index.js'
+import { idOf } from './oracle.js'
 import type { Reading } from './reading.js'
 import { type Reference, readingOf } from './reference.js'
-import { idOf } from './scene.js'
 
 /** From the id of a symptom to a text that is the same for that symptom of each sibling. */
 export type Generalising = (id: string) => string

@@ -6,7 +6,7 @@ import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { discreet, type TracedObject, type TraceRecord, traceLine, traceVersion } from '../../runtime/trace/index.js'
 import type { Finding } from './findings.js'
 import { Names, noPatterns } from './names.js'
-import { type Change, type Mark, type Run, stretchesOf } from './run.js'
+import { type Change, type Mark, phasesOf, type Run } from './run.js'
 
 const server = 'control-0/apiserver'
 const methods: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', patch: 'PATCH', get: 'GET', list: 'GET', watch: 'GET' }
@@ -22,9 +22,9 @@ type Clock = (atMs: number) => number
 export function traceOf({ run, title, lines, step, id }: Finding): string {
   const beganMs = Math.min(run.marks[0]?.atMs ?? Number.POSITIVE_INFINITY, ...run.history.slice(0, 1).map(one => one.atMs - one.tookMs))
   const clock: Clock = atMs => Math.max(0, Math.round((atMs - beganMs) * 1000))
-  const stretches = stretchesOf(run)
-  const operators = new Set(stretches.flatMap(({ requests }) => requests.map(({ user }) => user)))
-  const changes = stretches.flatMap(({ changes }) => changes)
+  const phases = phasesOf(run)
+  const operators = new Set(phases.flatMap(({ requests }) => requests.map(({ user }) => user)))
+  const changes = phases.flatMap(({ changes }) => changes)
   const addressOf = (user: string): string => (operators.has(user) ? `operator/${user}` : componentOf(user))
   const writes = run.history.filter(({ resource }) => resource !== 'events' && resource !== 'leases')
   const shown = shownOf(run, step, clock)

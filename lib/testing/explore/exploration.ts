@@ -8,7 +8,7 @@ import { outlineOf, type Plan, plainName, plansOf, type Reference, type Run } fr
 import { matchesGlob } from '../../runtime/std/index.js'
 import { canIsolate } from '../run/namespaces.js'
 import { ExploreError } from './explore-error.js'
-import { type LateWrite, type Lesson, learnFrom, probe } from './learning.js'
+import { type LateWrite, type Learned, learnFrom, probe } from './learning.js'
 import type { Exploration, SearchOptions } from './options.js'
 import { Pool } from './pool.js'
 import { marginMs, Search, type Setting } from './search.js'
@@ -17,7 +17,7 @@ import { marginMs, Search, type Setting } from './search.js'
 const patienceDefaultMs = 65_000
 /** How long a step must at first be quiet to count as over. */
 const firstQuietMs = 3_000
-const lessonsMax = 3
+const learningRoundsMax = 3
 /** A run mostly waits, so there are more of them than cores. */
 const jobsPerCore = 4
 const jobsDefaultMax = 24
@@ -92,8 +92,8 @@ class Explorer {
     }
     let quietMs = Math.max(Math.min(firstQuietMs, patienceMs), silenceMs > marginMs ? silenceMs + marginMs : 0)
     for (let count = 1; ; count++) {
-      const lesson = await learnFrom(pool, options, quietMs, signal)
-      const late = 'reference' in lesson ? await this.#search(lesson, fixedPorts.length > 0, count < lessonsMax) : lesson
+      const learned = await learnFrom(pool, options, quietMs, signal)
+      const late = 'reference' in learned ? await this.#search(learned, fixedPorts.length > 0, count < learningRoundsMax) : learned
       if (late === undefined) return
       this.search = undefined
       quietMs = Math.max(quietMs, late.silenceMs) + marginMs
@@ -102,12 +102,12 @@ class Explorer {
     }
   }
 
-  async #search(lesson: Lesson, isAlone: boolean, mayLinger: boolean): Promise<LateWrite | undefined> {
+  async #search(learned: Learned, isAlone: boolean, checksLateWrites: boolean): Promise<LateWrite | undefined> {
     const { options } = this.#setting
-    const plans = plansFor(lesson.reference, options.plans).filter(({ kind }) => kind !== 'leader' || !isAlone)
-    options.onProgress?.({ type: 'planned', plans: plans.length, reference: lesson.reference })
-    this.search = new Search(this.#setting, lesson, plans)
-    return options.isListOnly ? undefined : this.search.playAll(mayLinger)
+    const plans = plansFor(learned.reference, options.plans).filter(({ kind }) => kind !== 'leader' || !isAlone)
+    options.onProgress?.({ type: 'planned', plans: plans.length, reference: learned.reference })
+    this.search = new Search(this.#setting, learned, plans)
+    return options.isListOnly ? undefined : this.search.runAll(checksLateWrites)
   }
 }
 

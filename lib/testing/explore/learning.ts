@@ -4,11 +4,11 @@ import { isBackground, isBlind, learn, type Reference, type Run, resourceOf, spl
 import { formatDuration } from '../../runtime/std/index.js'
 import { ExploreError } from './explore-error.js'
 import type { SearchOptions } from './options.js'
-import { hasActed, type Part, wakingsMax } from './play.js'
 import type { Pool } from './pool.js'
-import type { Played } from './worker.js'
+import { hasActed, lateWritesMax, type RunSpec } from './runner.js'
+import type { RunResult } from './worker.js'
 
-export interface Lesson {
+export interface Learned {
   readonly reference: Reference
   /** All runs, also those that do not agree. */
   readonly runs: readonly Run[]
@@ -41,36 +41,36 @@ export async function probe(
   patienceMs: number,
   signal: AbortSignal
 ): Promise<{ readonly fixedPorts: readonly number[]; readonly silenceMs: number }> {
-  const play = (part: Part): Promise<Played> => pool.play(() => part, 'first', signal)
-  const isIdle = (played: Played): boolean => failureOf(played) === undefined && !played.run.steps.some(hasActed)
+  const runFirst = (spec: RunSpec): Promise<RunResult> => pool.run(() => spec, 'first', signal)
+  const isIdle = (result: RunResult): boolean => failureOf(result) === undefined && !result.run.steps.some(hasActed)
   const lastStep = options.steps.at(-1)?.name ?? 'start'
-  let played = await play({ patienceMs: hastyQuietMs, firstWriteMs: Math.min(firstWriteMsMin, patienceMs), lastStep })
-  const written = played.run.history.filter(({ user }) => user === stepsUser)
-  if (isIdle(played) && !isBlind(played.asked, written)) {
+  let result = await runFirst({ patienceMs: hastyQuietMs, firstWriteMs: Math.min(firstWriteMsMin, patienceMs), lastStep })
+  const written = result.run.history.filter(({ user }) => user === stepsUser)
+  if (isIdle(result) && !isBlind(result.asked, written)) {
     const firstWriteMs = Math.min(firstWriteMsMax, patienceMs)
     const text = `The operator has changed nothing so far. It gets ${formatDuration(firstWriteMs)}, in case it polls.`
     options.onProgress?.({ type: 'notice', text })
-    played = await play({ patienceMs: hastyQuietMs / 2, firstWriteMs })
+    result = await runFirst({ patienceMs: hastyQuietMs / 2, firstWriteMs })
   }
-  const { steps } = played.run
-  const error = isIdle(played) ? neverWrites(played) : failureOf(played)
+  const { steps } = result.run
+  const error = isIdle(result) ? neverWrites(result) : failureOf(result)
   // An exit in a step may be a race, and an operator that writes as it starts may be about to install the kind that a step needs.
   const mayPass = error?.reason === 'exited' || (error?.reason === 'unknown-kind' && steps[0]?.requests.some(({ changed }) => changed))
   if (error !== undefined && !mayPass) throw error
-  return { fixedPorts: played.fixedPorts, silenceMs: steps.at(-1)?.silenceMs ?? 0 }
+  return { fixedPorts: result.fixedPorts, silenceMs: steps.at(-1)?.silenceMs ?? 0 }
 }
 
 /** Resolves to a late write if the runs disagree and one explains that: its timer then goes off in one step or the next by chance. */
-export async function learnFrom(pool: Pool, options: SearchOptions, quietMs: number, signal: AbortSignal): Promise<Lesson | LateWrite> {
-  const all: Played[] = []
-  const playOne = async (): Promise<void> => {
-    all.push(await pool.play(() => ({ patienceMs: quietMs }), 'first', signal))
+export async function learnFrom(pool: Pool, options: SearchOptions, quietMs: number, signal: AbortSignal): Promise<Learned | LateWrite> {
+  const all: RunResult[] = []
+  const runOne = async (): Promise<void> => {
+    all.push(await pool.run(() => ({ patienceMs: quietMs }), 'first', signal))
     options.onProgress?.({ type: 'learning', runs: all.length })
   }
-  const playMore = (count: number): Promise<unknown> => Promise.all(Array.from({ length: count }, playOne))
-  await playMore(firstRuns)
+  const runMore = (count: number): Promise<unknown> => Promise.all(Array.from({ length: count }, runOne))
+  await runMore(firstRuns)
   for (;;) {
-    const failures = all.flatMap(played => failureOf(played) ?? [])
+    const failures = all.flatMap(result => failureOf(result) ?? [])
     if (2 * failures.length > all.length) throw failures[0]
     const runs = all.map(({ run }) => run)
     const learnt = learn(runs, options)
@@ -82,7 +82,7 @@ export async function learnFrom(pool: Pool, options: SearchOptions, quietMs: num
     const left = split === undefined ? runsMax - runs.length : 0
     // Runs mostly wait, so two rounds take twice as long as one, if there is room for it.
     const count = suspects.length + left <= pool.size ? left : Math.min(left, runs.length >> 1)
-    const [late] = await Promise.all([lateWrite(pool, options, suspects, quietMs, signal), playMore(count)])
+    const [late] = await Promise.all([lateWrite(pool, options, suspects, quietMs, signal), runMore(count)])
     if (late !== undefined) return late
     if (count > 0) continue
     throw new ExploreError(
@@ -110,14 +110,14 @@ async function lateWrite(
   quietMs: number,
   signal: AbortSignal
 ): Promise<LateWrite | undefined> {
-  const lingerMs = Math.min(doubtMs, patienceMs) - quietMs
-  const all = await Promise.all(steps.map(lastStep => pool.play(() => ({ patienceMs: quietMs, lastStep, lingerMs }), 'first', signal)))
-  const last = all.find(({ wakings }) => wakings > 0 && wakings < wakingsMax)?.run.steps.at(-1)
+  const lateWaitMs = Math.min(doubtMs, patienceMs) - quietMs
+  const all = await Promise.all(steps.map(lastStep => pool.run(() => ({ patienceMs: quietMs, lastStep, lateWaitMs }), 'first', signal)))
+  const last = all.find(({ lateWrites }) => lateWrites > 0 && lateWrites < lateWritesMax)?.run.steps.at(-1)
   return last && { step: last.name, silenceMs: quietMs + last.silenceMs }
 }
 
 /** What keeps a run without faults from being a reference. */
-function failureOf({ run, asked }: Played): ExploreError | undefined {
+function failureOf({ run, asked }: RunResult): ExploreError | undefined {
   const { log, steps, exits } = run
   const [exit] = exits
   const last = steps.at(-1)
@@ -139,7 +139,7 @@ function failureOf({ run, asked }: Played): ExploreError | undefined {
   return undefined
 }
 
-function neverWrites({ run, asked }: Played): ExploreError {
+function neverWrites({ run, asked }: RunResult): ExploreError {
   const open = asked.filter(entry => entry.verb === 'watch' && entry.code === 200 && !isBackground(entry))
   const watched = new Set(open.map(entry => `${resourceOf(entry)}${entry.namespace && ` in ${entry.namespace}`}`))
   const watches = watched.size === 0 ? 'It watches nothing.' : `It watches ${[...watched].join(', ')}.`
@@ -152,14 +152,14 @@ const connectAdvice =
   'It must connect by the file that KUBECONFIG names. If it takes a flag for that, pass it {kubeconfig}. Its environment is empty but for --env.'
 const crdAdvice = 'Name the CustomResourceDefinitions with --crds, and see that they serve that version.'
 
-function adviceOn({ log }: Run, asked: Played['asked']): string {
+function adviceOn({ log }: Run, asked: RunResult['asked']): string {
   if (/address already in use|EADDRINUSE/i.test(log)) return 'Give it {port} for each port on which it listens, or pass --jobs 1.'
   if (/no matches for kind|could not find the requested resource|failed to get restmapping|404/i.test(log)) return crdAdvice
   if (/leader election namespace|in-cluster/i.test(log)) return `${connectAdvice} If it elects a leader, tell it in which namespace.`
   return deniedAdvice(asked) ?? (asked.length === 0 ? connectAdvice : 'See its output. Its environment is empty but for what --env passes.')
 }
 
-function deniedAdvice(asked: Played['asked']): string | undefined {
+function deniedAdvice(asked: RunResult['asked']): string | undefined {
   const denied = asked.find(entry => entry.denied !== undefined)?.denied
   return denied && `It lacks the right to ${denied.verb} ${denied.resource}: grant that in the files of --rbac, or leave --rbac out.`
 }

@@ -2,17 +2,17 @@
 
 import { Rights, type RightsReport } from '../../proof/explore/index.js'
 import type { SearchOptions } from './options.js'
-import type { Part } from './play.js'
-import { type Played, Worker } from './worker.js'
+import type { RunSpec } from './runner.js'
+import { type RunResult, Worker } from './worker.js'
 
 export type Urgency = 'first' | 'in-turn' | 'last'
 
 interface Job {
   /** Asked when its turn has come, so that it has all that was learnt by then. */
-  part(): Part
+  spec(): RunSpec
   readonly signal: AbortSignal
   failures: number
-  resolve(played: Played): void
+  resolve(result: RunResult): void
   reject(error: unknown): void
 }
 
@@ -29,7 +29,7 @@ export class Pool {
   readonly #idle: Worker[] = []
   readonly #working = new Set<Promise<void>>()
   readonly #rights = new Rights()
-  #hasPlayed = false
+  #hasRun = false
   #patient = 0
   #roles: Worker['operator']['roles']
 
@@ -45,9 +45,9 @@ export class Pool {
   }
 
   /** Rejects with the reason of the signal, once its turn has come. */
-  play(part: () => Part, urgency: Urgency, signal: AbortSignal): Promise<Played> {
+  run(spec: () => RunSpec, urgency: Urgency, signal: AbortSignal): Promise<RunResult> {
     return new Promise((resolve, reject) => {
-      this.#queues[urgency].push({ part, signal, failures: 0, resolve, reject })
+      this.#queues[urgency].push({ spec, signal, failures: 0, resolve, reject })
       this.#hire()
     })
   }
@@ -76,12 +76,12 @@ export class Pool {
       try {
         job.signal.throwIfAborted()
         worker ??= await Worker.start(this.#options)
-        job.resolve(await this.#playOn(worker, job))
+        job.resolve(await this.#runOn(worker, job))
       } catch (error) {
         // After a failure of its own nobody knows what state a cluster is in.
         if (worker !== undefined && !job.signal.aborted) worker.isSpent = true
         // What fails before anything has been played is the input. Later it is mostly a timeout on a machine that is overloaded.
-        if (this.#hasPlayed && !job.signal.aborted && ++job.failures < failuresMax) this.#queues.first.push(job)
+        if (this.#hasRun && !job.signal.aborted && ++job.failures < failuresMax) this.#queues.first.push(job)
         else job.reject(error)
       }
       if (worker?.isSpent !== true) continue
@@ -92,18 +92,18 @@ export class Pool {
     leave()
   }
 
-  async #playOn(worker: Worker, job: Job): Promise<Played> {
-    const part = job.part()
-    const patient = part.patienceMs >= longWaitMs && part.plan !== undefined ? 1 : 0
+  async #runOn(worker: Worker, job: Job): Promise<RunResult> {
+    const spec = job.spec()
+    const patient = spec.patienceMs >= longWaitMs && spec.plan !== undefined ? 1 : 0
     this.#patient += patient
     this.#hire()
-    const played = await worker.play(part, job.signal).finally(() => {
+    const result = await worker.run(spec, job.signal).finally(() => {
       this.#patient -= patient
     })
-    this.#hasPlayed = true
+    this.#hasRun = true
     this.#roles = worker.operator.roles
-    if (this.#roles !== undefined) this.#rights.add(played.asked, played.run.fired && played.run.plan?.id)
-    return played
+    if (this.#roles !== undefined) this.#rights.add(result.asked, result.run.fired && result.run.plan?.id)
+    return result
   }
 
   #next(): Job | undefined {

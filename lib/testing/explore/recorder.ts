@@ -5,7 +5,7 @@ import { callControl, controlSocketPath } from '../../io/control/node/index.js'
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
 import { Past, type StoredChange } from '../../proof/check/index.js'
-import { type Change, isBackground, resourceOf, type Stretch } from '../../proof/explore/index.js'
+import { type Change, isBackground, type Phase, resourceOf } from '../../proof/explore/index.js'
 import { type CheckOptions, changesOf } from '../check.js'
 import type { KubernetesObject } from '../client.js'
 import type { RunningCluster } from '../start-cluster.js'
@@ -82,7 +82,7 @@ export class Recorder {
     }
   }
 
-  since(from: Position): Pick<Stretch, 'requests' | 'changes' | 'commands' | 'objects'> {
+  since(from: Position): Pick<Phase, 'requests' | 'changes' | 'commands' | 'objects'> {
     const asked = this.asked.slice(from.asked)
     return {
       requests: asked.filter(entry => entry.denied !== undefined || !(isRead(entry) || isBackground(entry) || entry.command !== undefined)),

@@ -1,13 +1,13 @@
 // Script: the steps of a run. After the user's come those that delete what they made, and one that makes it again.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type PlayedStep, stepsUser } from '../../proof/explore/index.js'
+import { type RecordedStep, stepsUser } from '../../proof/explore/index.js'
 import { ApiError, type Client, type KubernetesObject } from '../client.js'
 import type { RunningCluster } from '../start-cluster.js'
 import type { Step } from './options.js'
 import type { Recorder } from './recorder.js'
 
-export interface Act extends Pick<PlayedStep, 'name' | 'role'> {
+export interface RunStep extends Pick<RecordedStep, 'name' | 'role'> {
   apply(cluster: RunningCluster): unknown
 }
 
@@ -15,7 +15,7 @@ export interface Act extends Pick<PlayedStep, 'name' | 'role'> {
 const lasting = ['Namespace', 'CustomResourceDefinition']
 const retryMs = 100
 
-export const userActs = (steps: readonly Step[]): Act[] =>
+export const userSteps = (steps: readonly Step[]): RunStep[] =>
   steps.map(step => ({
     name: step.name,
     role: 'user',
@@ -26,7 +26,7 @@ export const userActs = (steps: readonly Step[]): Act[] =>
  * Custom objects go first and alone, since a finalizer may need the Secret that came with them. `hasRest`: whether the reference has a step for the
  * others, if there is a reference yet.
  */
-export function closingActs(steps: readonly Step[], recorder: Recorder, hasRest?: boolean): Act[] {
+export function closingSteps(steps: readonly Step[], recorder: Recorder, hasRest?: boolean): RunStep[] {
   const made = madeBySteps(recorder)
   const definitions = recorder.past.now.list('apiextensions.k8s.io/v1', 'CustomResourceDefinition')
   const isCustom = ({ apiVersion }: KubernetesObject): boolean => definitions.some(({ spec }) => apiVersion.startsWith(`${spec.group}/`))
@@ -34,7 +34,7 @@ export function closingActs(steps: readonly Step[], recorder: Recorder, hasRest?
   const rest = made.filter(object => !first.includes(object))
   const manifests = steps.flatMap(step => ('objects' in step ? step.objects : []))
   const anew = made.map(object => manifests.find(manifest => isManifestOf(manifest, object)) ?? asNew(object))
-  const deleting = (name: string, objects: readonly KubernetesObject[]): Act => ({
+  const deleting = (name: string, objects: readonly KubernetesObject[]): RunStep => ({
     name,
     role: 'delete',
     apply: ({ client }) => deleteAll(client, objects)
@@ -48,14 +48,14 @@ export function closingActs(steps: readonly Step[], recorder: Recorder, hasRest?
 
 /** Tries again for so long while the API fails it in passing. Rejects with what the API last said. Time for which `isKeptDown` holds does not count. */
 export async function perform(
-  act: Act,
+  step: RunStep,
   cluster: RunningCluster,
   { forMs, isKeptDown }: { readonly forMs: number; isKeptDown(): boolean },
   signal: AbortSignal
 ): Promise<void> {
   for (let untilMs: number | undefined; ; await sleep(retryMs, undefined, { signal })) {
     try {
-      return void (await act.apply(cluster))
+      return void (await step.apply(cluster))
     } catch (error) {
       if (untilMs === undefined || isKeptDown()) untilMs = performance.now() + forMs
       if (!isPassing(error) || performance.now() >= untilMs) throw error

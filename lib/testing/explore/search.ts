@@ -2,12 +2,12 @@
 // the reference has waited, the reference is wrong, and the search ends so that it can be learnt anew.
 
 import { alarmsOf, type Finding, type Plan, type PlanKind, patienceFor, type Run, usualTimerMsMax } from '../../proof/explore/index.js'
-import type { LateWrite, Lesson } from './learning.js'
+import type { LateWrite, Learned } from './learning.js'
 import type { PlanResult, SearchOptions } from './options.js'
-import { type Part, wakingsMax } from './play.js'
 import type { Pool, Urgency } from './pool.js'
-import { type Bench, Trials } from './trials.js'
-import type { Played } from './worker.js'
+import { lateWritesMax, type RunSpec } from './runner.js'
+import { type TrialRunner, Trials } from './trials.js'
+import type { RunResult } from './worker.js'
 
 export interface Setting {
   readonly pool: Pool
@@ -25,11 +25,11 @@ export const marginMs = 2_000
 /** What `--plan none` plays. */
 const plainRuns = 8
 
-export class Search implements Bench {
+export class Search implements TrialRunner {
   readonly trials: Trials
   readonly shortPatienceMs: number
   readonly #setting: Setting
-  readonly #lesson: Lesson
+  readonly #learned: Learned
   readonly #results: Map<Plan, PlanResult>
   /** By the kind of plan: how long the operator has been seen to take to get over it. */
   readonly #healsMs = new Map<PlanKind, number>()
@@ -38,26 +38,26 @@ export class Search implements Bench {
   readonly #signal: AbortSignal
   #done = 0
   #confirmedByMs = 0
-  #lingeredByMs = 0
+  #lateWaitEndsMs = 0
   #late: LateWrite | undefined
 
-  constructor(setting: Setting, lesson: Lesson, plans: readonly Plan[]) {
+  constructor(setting: Setting, learned: Learned, plans: readonly Plan[]) {
     this.#setting = setting
-    this.#lesson = lesson
+    this.#learned = learned
     this.#results = new Map(plans.map(plan => [plan, { plan, outcome: 'not-played', ms: 0 }]))
     this.#signal = AbortSignal.any([setting.signal, this.#ending.signal])
-    this.shortPatienceMs = Math.min(setting.patienceMs, Math.max(shortPatienceMsMin, lesson.quietMs))
-    this.trials = new Trials(lesson, setting.options.ignore ?? [], this)
+    this.shortPatienceMs = Math.min(setting.patienceMs, Math.max(shortPatienceMsMin, learned.quietMs))
+    this.trials = new Trials(learned, setting.options.ignore ?? [], this)
   }
 
   /** Resolves when all is played or the signal has ended it, or else to the write that the reference lacks. */
-  async playAll(mayLinger: boolean): Promise<LateWrite | undefined> {
-    const { reference, runs } = this.#lesson
+  async runAll(checksLateWrites: boolean): Promise<LateWrite | undefined> {
+    const { reference, runs } = this.#learned
     const steps = reference.runs[0]?.steps.filter(({ role }) => role === 'user' || role === 'delete') ?? []
     const tasks = [
-      ...(mayLinger ? steps.map(({ name }) => this.#linger(name)) : []),
+      ...(checksLateWrites ? steps.map(({ name }) => this.#waitForLateWrites(name)) : []),
       ...runs.map(run => this.#judge(run)),
-      ...Array.from({ length: this.#setting.options.plans?.includes('none') ? plainRuns : 0 }, () => this.#playPlain()),
+      ...Array.from({ length: this.#setting.options.plans?.includes('none') ? plainRuns : 0 }, () => this.#runWithoutFault()),
       ...[...this.#results.keys()].map(plan => this.#try(plan))
     ]
     const failure = (await Promise.allSettled(tasks)).find(one => one.status === 'rejected')
@@ -78,8 +78,8 @@ export class Search implements Bench {
     })
   }
 
-  async play(part: () => Omit<Part, 'reference'>, urgency: Urgency = 'first'): Promise<Run> {
-    return (await this.#play(part, urgency)).run
+  async run(spec: () => Omit<RunSpec, 'reference'>, urgency: Urgency = 'first'): Promise<Run> {
+    return (await this.#run(spec, urgency)).run
   }
 
   patienceFor(run: Run): number {
@@ -94,17 +94,17 @@ export class Search implements Bench {
     if (plan !== undefined) this.#healsMs.set(plan.kind, Math.max(this.#healsMs.get(plan.kind) ?? 0, silenceMs + marginMs))
   }
 
-  #play(part: () => Omit<Part, 'reference'>, urgency: Urgency): Promise<Played> {
-    return this.#setting.pool.play(() => ({ ...part(), reference: this.trials.reference }), urgency, this.#signal)
+  #run(spec: () => Omit<RunSpec, 'reference'>, urgency: Urgency): Promise<RunResult> {
+    return this.#setting.pool.run(() => ({ ...spec(), reference: this.trials.reference }), urgency, this.#signal)
   }
 
   /** A plan that does not fire gets a second chance when all others have had their first. */
   async #try(plan: Plan): Promise<void> {
-    const part = () => ({ plan, patienceMs: Math.max(this.shortPatienceMs, this.#healsMs.get(plan.kind) ?? 0) })
+    const spec = () => ({ plan, patienceMs: Math.max(this.shortPatienceMs, this.#healsMs.get(plan.kind) ?? 0) })
     const judging: Promise<unknown>[] = []
     for (const urgency of ['in-turn', 'last'] as const) {
       try {
-        const run = await this.play(part, urgency)
+        const run = await this.run(spec, urgency)
         this.#results.set(plan, { plan, outcome: run.fired === undefined ? 'not-fired' : 'passed', ms: run.ms })
         judging.push(this.#judge(run).catch(error => this.#failed(plan, error)))
         if (run.fired !== undefined) break
@@ -123,18 +123,18 @@ export class Search implements Bench {
     if (!this.#signal.aborted) this.#results.set(plan, { plan, outcome: 'undecided', ms: 0, why: (error as Error).message })
   }
 
-  async #playPlain(): Promise<void> {
-    const run = await this.play(() => ({ patienceMs: this.shortPatienceMs }), 'in-turn')
+  async #runWithoutFault(): Promise<void> {
+    const run = await this.run(() => ({ patienceMs: this.shortPatienceMs }), 'in-turn')
     this.trials.addControl(run)
     await this.#judge(run)
   }
 
-  async #linger(lastStep: string): Promise<void> {
-    const lingerMs = Math.min(usualTimerMsMax, this.#setting.patienceMs)
-    this.#lingeredByMs = performance.now() + lingerMs
-    const { run, wakings } = await this.#play(() => ({ lastStep, lingerMs, patienceMs: this.shortPatienceMs }), 'first')
+  async #waitForLateWrites(lastStep: string): Promise<void> {
+    const lateWaitMs = Math.min(usualTimerMsMax, this.#setting.patienceMs)
+    this.#lateWaitEndsMs = performance.now() + lateWaitMs
+    const { run, lateWrites } = await this.#run(() => ({ lastStep, lateWaitMs, patienceMs: this.shortPatienceMs }), 'first')
     // What changes again and again, such as a counter, differs by chance.
-    if (wakings === 0 || wakings >= wakingsMax) return this.trials.addControl(run)
+    if (lateWrites === 0 || lateWrites >= lateWritesMax) return this.trials.addControl(run)
     const silenceMs = run.steps.at(-1)?.silenceMs ?? 0
     if (alarmsOf(this.trials.reference, run).length === 0) return
     this.#late = { step: lastStep, silenceMs }
@@ -155,10 +155,10 @@ export class Search implements Bench {
     const { alarms, confirming } = this.trials
     const nowMs = performance.now()
     const plans = this.#results.size
-    const playedMs = [...this.#results.values()].reduce((sum, { ms }) => sum + ms, 0)
+    const spentMs = [...this.#results.values()].reduce((sum, { ms }) => sum + ms, 0)
     const rounds = Math.ceil((plans - this.#done) / this.#setting.pool.size)
-    const playingMs = Math.max((rounds * playedMs) / Math.max(1, this.#done), this.#lingeredByMs - nowMs)
-    const leftMs = Math.min(this.#setting.deadlineMs - nowMs, Math.max(playingMs, confirming > 0 ? this.#confirmedByMs - nowMs : 0))
+    const runningMs = Math.max((rounds * spentMs) / Math.max(1, this.#done), this.#lateWaitEndsMs - nowMs)
+    const leftMs = Math.min(this.#setting.deadlineMs - nowMs, Math.max(runningMs, confirming > 0 ? this.#confirmedByMs - nowMs : 0))
     this.#setting.options.onProgress?.({ type: 'played', done: this.#done, plans, alarms, confirming, leftMs: Math.max(0, leftMs) })
   }
 }

@@ -44,7 +44,7 @@ export function readWorkload(given: ExploreStep | readonly ExploreStep[]): Workl
   const read = [given].flat().flatMap(stepsOf)
   const objects = read.flatMap(step => ('objects' in step ? step.objects : []))
   if (objects.length > objectsMax) throw new Error(`the steps have ${objects.length} objects; at most ${objectsMax} can be played`)
-  const steps = uniquelyNamed(read.flatMap(played))
+  const steps = uniquelyNamed(read.flatMap(splitAtRepeats))
   if (steps.length === 0) throw new Error('the steps have nothing to apply: add an object for the operator to work on')
   if (steps.length > stepsMax) throw new Error(`there are ${steps.length} steps; at most ${stepsMax} can be played`)
   const made = new Set(objects.filter(({ kind }) => kind === 'Namespace').map(({ metadata }) => metadata.name))
@@ -127,7 +127,7 @@ function manifestsIn(documents: readonly unknown[]): KubernetesObject[] {
 }
 
 /** Where a file names an object again a new step begins: else the operator might never see the first form. */
-function played(step: Step): Step[] {
+function splitAtRepeats(step: Step): Step[] {
   if (!('objects' in step)) return [step]
   const parts: Map<string, KubernetesObject>[] = []
   for (const object of step.objects.filter(object => !isCrd(object) && !isWebhook(object))) {

@@ -12,12 +12,12 @@ import {
   type Run,
   type Trial
 } from '../../proof/explore/index.js'
-import type { Lesson } from './learning.js'
-import type { Part } from './play.js'
+import type { Learned } from './learning.js'
+import type { RunSpec } from './runner.js'
 
-export interface Bench {
+export interface TrialRunner {
   /** Ahead of all plans that have not begun. */
-  play(part: () => Omit<Part, 'reference'>): Promise<Run>
+  run(spec: () => Omit<RunSpec, 'reference'>): Promise<Run>
   /** The patience with which that alarm can be confirmed. */
   patienceFor(run: Run): number
   /** The patience of a first playing. */
@@ -35,9 +35,9 @@ interface OpenTrial {
 const replaysMax = 2
 
 export class Trials {
-  readonly #bench: Bench
+  readonly #runner: TrialRunner
   readonly #ignore: readonly string[]
-  readonly #lesson: Lesson
+  readonly #learned: Learned
   readonly #trials: OpenTrial[] = []
   readonly #controls: Run[] = []
   /** By the key of an alarm: the first trial that had it. */
@@ -47,11 +47,11 @@ export class Trials {
   #reference: Reference
   #confirming = 0
 
-  constructor(lesson: Lesson, ignore: readonly string[], bench: Bench) {
-    this.#lesson = lesson
-    this.#reference = lesson.reference
+  constructor(learned: Learned, ignore: readonly string[], runner: TrialRunner) {
+    this.#learned = learned
+    this.#reference = learned.reference
     this.#ignore = ignore
-    this.#bench = bench
+    this.#runner = runner
   }
 
   /** It gains masks from each further run without a fault. */
@@ -77,7 +77,7 @@ export class Trials {
 
   addControl(run: Run): void {
     this.#controls.push(run)
-    this.#reference = learn([...this.#lesson.runs, ...this.#controls], { ignore: this.#ignore }).reference ?? this.#reference
+    this.#reference = learn([...this.#learned.runs, ...this.#controls], { ignore: this.#ignore }).reference ?? this.#reference
   }
 
   /** Resolves when all is known about that run's alarms, to whether it had any. */
@@ -102,17 +102,17 @@ export class Trials {
     const { first } = trial
     const isOpen = (): boolean => this.#keysOf(trial, first).some(key => !this.#confirmed.has(key))
     // An alarm that came before the fault has nothing to do with the plan.
-    const part = first.fired === undefined ? { lastStep: lastStepOf(first) } : first.plan && { plan: first.plan }
+    const spec = first.fired === undefined ? { lastStep: lastStepOf(first) } : first.plan && { plan: first.plan }
     this.#confirming++
     try {
       for (let count = 0; count < replaysMax && isOpen(); count++) {
-        const replay = await this.#bench.play(() => ({ ...part, patienceMs: this.#bench.patienceFor(first), isPatient: true }))
+        const replay = await this.#runner.run(() => ({ ...spec, patienceMs: this.#runner.patienceFor(first), isPatient: true }))
         if (first.fired === undefined) this.addControl(replay)
         else trial.replays.push(replay)
         const keys = this.#keysOf(trial, replay)
         for (const key of keys) this.#confirmed.add(key)
         const silenceMs = Math.max(...replay.steps.map(step => step.silenceMs))
-        if (keys.length === 0 && silenceMs > first.patienceMs) return this.#bench.healed(first, silenceMs)
+        if (keys.length === 0 && silenceMs > first.patienceMs) return this.#runner.healed(first, silenceMs)
       }
     } finally {
       this.#confirming--
@@ -122,20 +122,20 @@ export class Trials {
   async #control(first: Run): Promise<void> {
     if (first.fired === undefined) return
     this.addControl(
-      await this.#bench.play(() => ({ lastStep: lastStepOf(first), patienceMs: this.#bench.patienceFor(first), isPatient: true }))
+      await this.#runner.run(() => ({ lastStep: lastStepOf(first), patienceMs: this.#runner.patienceFor(first), isPatient: true }))
     )
   }
 
   /** An operator that never saw a step may rightly take a shorter way, as it does when the step is left out. */
   #without(step: string): Promise<Run> {
-    const run = this.#omitted.get(step) ?? this.#bench.play(() => ({ omitted: step, patienceMs: this.#bench.shortPatienceMs }))
+    const run = this.#omitted.get(step) ?? this.#runner.run(() => ({ omitted: step, patienceMs: this.#runner.shortPatienceMs }))
     this.#omitted.set(step, run)
     return run
   }
 
   /** Siblings share a key. It is by the first reference, since it must stay the same while masks are added. */
   #keysOf({ omitted }: OpenTrial, run: Run): string[] {
-    const general = generalOf(this.#lesson.reference)
+    const general = generalOf(this.#learned.reference)
     return alarmsOf(this.#reference, run, omitted).flatMap(({ isNote, key }: Alarm) => (isNote ? [] : [general(key)]))
   }
 }

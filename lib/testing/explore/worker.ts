@@ -5,16 +5,16 @@ import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { Run } from '../../proof/explore/index.js'
 import type { Program } from '../run/program.js'
 import { type RunningCluster, type StartOptions, startCluster } from '../start-cluster.js'
+import { faults } from './faults.js'
 import type { SearchOptions } from './options.js'
-import { type Part, Play, type Stage } from './play.js'
 import { type Baseline, baselineOf, Recorder } from './recorder.js'
-import { strikes } from './strikes.js'
+import { type RunEnvironment, Runner, type RunSpec } from './runner.js'
 
-export interface Played {
+export interface RunResult {
   readonly run: Run
   /** All that the operator asked, reads too. */
   readonly asked: readonly HistoryEntry[]
-  readonly wakings: number
+  readonly lateWrites: number
   /** Those on which it listened at the end, and that no other process can have at the same time. */
   readonly fixedPorts: readonly number[]
 }
@@ -29,7 +29,7 @@ const clusterDefaults: StartOptions = {
   podDelayMs: 2_000
 }
 
-export class Worker implements Stage {
+export class Worker implements RunEnvironment {
   readonly cluster: RunningCluster
   readonly operator: Program
   readonly options: SearchOptions
@@ -66,17 +66,17 @@ export class Worker implements Stage {
     return this.#standby
   }
 
-  async play(part: Part, signal: AbortSignal): Promise<Played> {
+  async run(spec: RunSpec, signal: AbortSignal): Promise<RunResult> {
     const since = await this.cluster.reset({ clock: true, faults: true })
     const recorder = new Recorder(this.cluster, this.operator.group, this.#baseline, since, this.options.always)
-    const play = new Play(this, recorder, part, signal)
+    const runner = new Runner(this, recorder, spec, signal)
     try {
-      await play.putWatchesAhead()
-      await playSteps(play, part)
-      const fixedPorts = part.reference === undefined ? this.operator.fixedPorts() : []
-      return { run: play.run, asked: recorder.asked, wakings: play.wakings, fixedPorts }
+      await runner.putWatchesAhead()
+      await runSteps(runner, spec)
+      const fixedPorts = spec.reference === undefined ? this.operator.fixedPorts() : []
+      return { run: runner.run, asked: recorder.asked, lateWrites: runner.lateWrites, fixedPorts }
     } finally {
-      this.isSpent = play.isApplying
+      this.isSpent = runner.isApplying
       await Promise.all([this.operator.kill(), this.#standby?.kill()])
     }
   }
@@ -99,14 +99,14 @@ async function makeObliging(cluster: RunningCluster, mayReplaceNode: boolean): P
   await cluster.nodes.remove('worker-1')
 }
 
-async function playSteps(play: Play, { plan }: Part): Promise<void> {
-  const playNext = async (): Promise<void> => {
-    await play.begin()
-    await play.finish()
+async function runSteps(runner: Runner, { plan }: RunSpec): Promise<void> {
+  const runNext = async (): Promise<void> => {
+    await runner.begin()
+    await runner.finish()
   }
-  while (play.next !== undefined && play.next !== plan?.step) await playNext()
-  if (plan === undefined || play.next === undefined) return
-  await strikes[plan.kind](play, plan)
-  if (play.fired === undefined || plan.lastStep === undefined) return
-  while (play.next !== undefined && !play.revisions.has(plan.lastStep)) await playNext()
+  while (runner.next !== undefined && runner.next !== plan?.step) await runNext()
+  if (plan === undefined || runner.next === undefined) return
+  await faults[plan.kind](runner, plan)
+  if (runner.fired === undefined || plan.lastStep === undefined) return
+  while (runner.next !== undefined && !runner.revisions.has(plan.lastStep)) await runNext()
 }

@@ -29,7 +29,7 @@ export class Script {
   readonly #steps: any[] = []
   readonly #objects = new Map<string, any>()
   readonly #history: any[] = []
-  #stretch: any
+  #phase: any
   #revision = 100
   #words = 0
 
@@ -61,11 +61,11 @@ export class Script {
   }
 
   fail(verb: string, resource: string, code: number) {
-    this.#stretch.requests.push({ verb, resource, subresource: '', namespace: 'default', name: 'web', code, changed: false, changes: [] })
+    this.#phase.requests.push({ verb, resource, subresource: '', namespace: 'default', name: 'web', code, changed: false, changes: [] })
   }
 
   exec(pod: string, line: string) {
-    this.#stretch.commands.push({ namespace: 'default', name: pod, command: line.split(' ') })
+    this.#phase.commands.push({ namespace: 'default', name: pod, command: line.split(' ') })
   }
 
   run(plan?: Partial<Plan>): Run {
@@ -75,9 +75,9 @@ export class Script {
   }
 
   #begin(more) {
-    if (this.#stretch) this.#stretch.objects = [...this.#objects.values()]
-    this.#stretch = { requests: [], changes: [], commands: [], objects: [], isAtRest: true, ms: 0, silenceMs: 0, ...more }
-    return this.#stretch
+    if (this.#phase) this.#phase.objects = [...this.#objects.values()]
+    this.#phase = { requests: [], changes: [], commands: [], objects: [], isAtRest: true, ms: 0, silenceMs: 0, ...more }
+    return this.#phase
   }
 
   /** Objects are named as `Secret web`, or outside `default` as `Secret shop/web`. */
@@ -86,7 +86,7 @@ export class Script {
       const revision = ++this.#revision
       if (type === 'deleted') this.#objects.delete(key)
       else this.#objects.set(key, object)
-      this.#stretch.changes.push({ revision, key, type, object })
+      this.#phase.changes.push({ revision, key, type, object })
       const about = {
         apiGroup: '',
         resource: `${object.kind.toLowerCase()}s`,
@@ -106,7 +106,7 @@ export class Script {
         changes: [{ type, revision }]
       }
       this.#history.push(entry)
-      if (user) this.#stretch.requests.push(entry)
+      if (user) this.#phase.requests.push(entry)
     }
     const put = (key: string, patch = {}) => {
       const [kind = '', place = ''] = key.split(' ')

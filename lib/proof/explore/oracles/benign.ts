@@ -2,7 +2,7 @@
 
 import { isExtra, isMissing } from '../differences.js'
 import { time } from '../names.js'
-import type { Difference, Scene } from '../scene.js'
+import type { Difference, StepContext } from '../oracle.js'
 import { isVital } from '../state.js'
 
 /** These are kept as a record of earlier specs, or of work that is done. */
@@ -11,63 +11,65 @@ const workloads = /^(Pod|Deployment|StatefulSet|DaemonSet|ReplicaSet) /
 const tallies = /^\.status\..*(retr(y|ies)|attempt|failure|error|reconcil)[^.]*$/i
 
 /** Whether it is dropped without even a note. */
-export function isBenign(scene: Scene, difference: Difference): boolean {
+export function isBenign(context: StepContext, difference: Difference): boolean {
   const { key, path, expected, actual } = difference
-  if (scene.fault === 'drift' && isClaimOfPassingPod(scene, difference)) return true
-  if (path === undefined) return isMissing(difference) && isRecordOfWhatWasSpared(scene, key)
+  if (context.fault === 'drift' && isClaimOfPassingPod(context, difference)) return true
+  if (path === undefined) return isMissing(difference) && isRecordOfWhatWasSpared(context, key)
   if (path === '.metadata.deletionTimestamp') return false
   // When something was last tried, or failed. A time that is missing is another matter: it is how operators mark what is still to do.
   if (actual === time && expected === undefined) return true
-  if (expected === time && actual === undefined) return scene.unseen !== undefined || scene.fault === 'drift'
+  if (expected === time && actual === undefined) return context.unseen !== undefined || context.fault === 'drift'
   if (tallies.test(path) && /^\d+$/.test(actual ?? '')) return true
-  return (path.endsWith('.observedGeneration') && actual === 'current' && expected === 'behind') || isOfPassedCondition(scene, key, path)
+  return (path.endsWith('.observedGeneration') && actual === 'current' && expected === 'behind') || isOfPassedCondition(context, key, path)
 }
 
 /** `Degraded: False` or `Progressing: False` is only there if the operator ever saw it true. */
-function isOfPassedCondition({ differences, reading, stretch }: Scene, key: string, path: string): boolean {
+function isOfPassedCondition({ differences, reading, phase }: StepContext, key: string, path: string): boolean {
   const [, condition, list] = /^((.*[cC]onditions\[)[^\]]*\])\./.exec(path) ?? []
   const status = differences.find(one => one.key === key && one.path === `${condition}.status`)
   if (list === undefined || status === undefined || `${status.expected ?? ''}${status.actual ?? ''}` !== 'False') return false
-  return [...(reading.state(stretch).get(key)?.fields.keys() ?? [])].some(other => other.startsWith(list))
+  return [...(reading.state(phase).get(key)?.fields.keys() ?? [])].some(other => other.startsWith(list))
 }
 
 /** Why it is only a note. */
-export function excuseOf(scene: Scene, difference: Difference): string | undefined {
+export function excuseOf(context: StepContext, difference: Difference): string | undefined {
   const { key, path, expected, actual } = difference
   const isSoftStatus = path?.startsWith('.status') === true && !isVital(path, actual)
-  if ((scene.fault === 'old-list' || scene.fault === 'drift') && isSoftStatus && Number(actual) > Number(expected ?? 0))
+  if ((context.fault === 'old-list' || context.fault === 'drift') && isSoftStatus && Number(actual) > Number(expected ?? 0))
     return 'The fault made it do more work, and it counts its work.'
-  if (scene.fault === 'old-list' && key.startsWith('ControllerRevision '))
+  if (context.fault === 'old-list' && key.startsWith('ControllerRevision '))
     return 'It went back to the old state that it was shown, and forward again. Its revisions are a record of that.'
-  if (scene.fault === 'drift' && scene.reading.run.plan?.child?.resource === 'jobs.batch' && isSoftStatus)
+  if (context.fault === 'drift' && context.reading.run.plan?.child?.resource === 'jobs.batch' && isSoftStatus)
     return 'Its status tells of a Job that was deleted or edited behind its back.'
-  if (isClaimOfPassingPod(scene, difference))
+  if (isClaimOfPassingPod(context, difference))
     return 'For a moment it acted on an old state, and a StatefulSet keeps the claims of its pods.'
-  return isOfShorterWay(scene, difference, isSoftStatus)
+  return isOfShorterWay(context, difference, isSoftStatus)
     ? 'It never saw one step, and ends as it does when that step is left out.'
     : undefined
 }
 
-function isOfShorterWay(scene: Scene, { key, path, actual }: Difference, isSoftStatus: boolean): boolean {
-  const { shorter, unseen, reading } = scene
+function isOfShorterWay(context: StepContext, { key, path, actual }: Difference, isSoftStatus: boolean): boolean {
+  const { shorter, unseen, reading } = context
   // An object that was made anew is not the old one, even if it looks the same.
   if (shorter === undefined || unseen === undefined || unseen.role === 'delete') return false
   const other = shorter.get(key)
   if (path === undefined ? actual !== String(other?.objects.length ?? 0) : other === undefined || actual !== other.fields.get(path))
     return false
   // For all that it can know, the user's object was made as the next step has it.
-  if (!unseen.changes.some(({ object }) => reading.lifeOf(object) !== undefined && reading.lifeOf(object)?.born?.stretch !== unseen))
+  if (!unseen.changes.some(({ object }) => reading.lifeOf(object) !== undefined && reading.lifeOf(object)?.born?.phase !== unseen))
     return true
   // What runs, and how it is set up, must follow from the last spec alone.
-  return path === undefined ? !workloads.test(key) || isOfJob(scene, key) : isSoftStatus || /\.metadata\.(annotations|labels)\./.test(path)
+  return path === undefined
+    ? !workloads.test(key) || isOfJob(context, key)
+    : isSoftStatus || /\.metadata\.(annotations|labels)\./.test(path)
 }
 
 /** Kubernetes made it for a pod that only the fault called for. */
-function isClaimOfPassingPod({ reading, stretch, step, fault }: Scene, difference: Difference): boolean {
+function isClaimOfPassingPod({ reading, phase, step, fault }: StepContext, difference: Difference): boolean {
   if (!isExtra(difference) || !difference.key.startsWith('PersistentVolumeClaim ')) return false
   const lives =
     reading
-      .state(stretch)
+      .state(phase)
       .get(difference.key)
       ?.objects.map(object => reading.lifeOf(object)) ?? []
   const isSince = lives.every(life => life?.creation === undefined && (life?.born?.revision ?? 0) > (reading.run.fired?.revision ?? 0))
@@ -75,14 +77,14 @@ function isClaimOfPassingPod({ reading, stretch, step, fault }: Scene, differenc
 }
 
 /** The reference made it in a step that this run did not see, or it was deleted behind the operator's back when it had served. */
-function isRecordOfWhatWasSpared(scene: Scene, key: string): boolean {
-  if (!records.test(key) && !isOfJob(scene, key)) return false
-  if (scene.fault === 'drift') return !key.startsWith('PersistentVolumeClaim ')
-  const [{ reading, state }] = scene.expected.samples
-  const unseen = reading.run.steps.find(({ name }) => name === scene.unseen?.name)
+function isRecordOfWhatWasSpared(context: StepContext, key: string): boolean {
+  if (!records.test(key) && !isOfJob(context, key)) return false
+  if (context.fault === 'drift') return !key.startsWith('PersistentVolumeClaim ')
+  const [{ reading, state }] = context.expected.samples
+  const unseen = reading.run.steps.find(({ name }) => name === context.unseen?.name)
   const objects = state.get(key)?.objects ?? []
-  return unseen !== undefined && objects.some(object => reading.lifeOf(object)?.born?.stretch === unseen)
+  return unseen !== undefined && objects.some(object => reading.lifeOf(object)?.born?.phase === unseen)
 }
 
-const isOfJob = ({ expected }: Scene, key: string): boolean =>
+const isOfJob = ({ expected }: StepContext, key: string): boolean =>
   expected.samples[0].state.get(key)?.objects[0]?.metadata.ownerReferences?.some(({ kind }) => kind === 'Job') === true

@@ -1,7 +1,7 @@
 // A command in a pod is left out, or is run where the reference runs none. It may be all that shows of a bug.
 
+import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
 import type { Executions } from '../reading.js'
-import { idOf, type Oracle, type Scene, type Symptom } from '../scene.js'
 
 const never: Executions = { pods: 0, times: 0 }
 /** Who runs a command more often in one step waits for something, which it may not need to do at all. */
@@ -9,11 +9,11 @@ const timesMax = 2
 /** In a step that lasts so much longer than the reference's, timers fire that the reference has never met. */
 const overtimeMs = 30_000
 
-export const commands: Oracle = scene => {
-  const { reading, step, stretch, expected, isAfterUnseen } = scene
+export const commands: Oracle = context => {
+  const { reading, step, phase, expected, isAfterUnseen } = context
   if (isAfterUnseen) return []
-  const usual = stretch === step ? expected.samples.map(sample => sample.reading.commands(sample.step)) : [new Map<string, Executions>()]
-  const ran = reading.commands(stretch)
+  const usual = phase === step ? expected.samples.map(sample => sample.reading.commands(sample.step)) : [new Map<string, Executions>()]
+  const ran = reading.commands(phase)
   return [...new Set([...(usual[0]?.keys() ?? []), ...ran.keys()])].flatMap((command): Symptom[] => {
     const { pods, times } = ran.get(command) ?? never
     const usually = usual.map(its => its.get(command) ?? never)
@@ -24,21 +24,20 @@ export const commands: Oracle = scene => {
     if (most > timesMax) return []
     if (usually.every(one => one.pods > pods))
       return symptom('not-run', `A command is left out: ${command}`, { mayHeal: true, harm: () => `${command} never came` })
-    if (times <= most || isRoutine(scene, command)) return []
-    return symptom('also-run', `A command is run once too often: ${command}`, { excuse: excuseOf(scene, most > 0), harm: () => command })
+    if (times <= most || isRoutine(context, command)) return []
+    return symptom('also-run', `A command is run once too often: ${command}`, { excuse: excuseOf(context, most > 0), harm: () => command })
   })
 }
 
 /** Without any fault it is already run again and again, or now and then. So it is a question, or is meant to be repeated. */
-function isRoutine({ reference }: Scene, command: string): boolean {
+function isRoutine({ reference }: StepContext, command: string): boolean {
   return [...reference.steps.values()]
     .map(({ samples }) => samples.map(({ reading, step }) => reading.commands(step).get(command)?.times ?? 0))
     .some(times => times.some(count => count > 1 || count !== times[0]))
 }
 
-function excuseOf({ fault, isStepOfFault, stretch, expected }: Scene, isRunAnyway: boolean): string | undefined {
+function excuseOf({ fault, isStepOfFault, phase, expected }: StepContext, isRunAnyway: boolean): string | undefined {
   if (isRunAnyway) return 'A command and the note that it was run cannot be one write, so a command must bear repeating.'
-  if (stretch.silenceMs >= overtimeMs && stretch.ms - expected.samples[0].step.ms >= overtimeMs)
-    return 'It may run that command by a timer.'
+  if (phase.silenceMs >= overtimeMs && phase.ms - expected.samples[0].step.ms >= overtimeMs) return 'It may run that command by a timer.'
   return isStepOfFault && (fault === 'old-list' || fault === 'drift') ? 'It did what the state that it was shown asked for.' : undefined
 }

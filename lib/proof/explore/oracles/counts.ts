@@ -1,26 +1,26 @@
 // More or fewer creations and deletions than in the reference. The state can be right and yet a claim was lost, or a pod never replaced.
 
 import { didIt, neverCame } from '../harm.js'
+import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
 import type { Life, Reading } from '../reading.js'
-import type { PlayedStep, Stretch } from '../run.js'
-import { idOf, type Oracle, type Scene, type Symptom } from '../scene.js'
+import type { Phase, RecordedStep } from '../run.js'
 
 const rolledBack = 'It acted on the old state that it was shown, and then on the new one. It deleted no data itself.'
 const collected =
   'It gave its children to the former owner of that name, as SetControllerReference does, so the garbage collector took them. It made them anew.'
 
-export const counts: Oracle = scene => {
-  const { reading, stretch, step, fault, isStepOfFault, isAfterUnseen } = scene
+export const counts: Oracle = context => {
+  const { reading, phase, step, fault, isStepOfFault, isAfterUnseen } = context
   // Whatever is deleted or edited behind its back takes its dependents along, and an operator that missed a step has other counts.
   if ((fault === 'drift' && isStepOfFault) || isAfterUnseen) return []
-  const usual = stretch === step ? scene.expected.samples.map(sample => endsOf(sample.reading, sample.step)) : [[]]
-  const ends = endsOf(reading, stretch)
+  const usual = phase === step ? context.expected.samples.map(sample => endsOf(sample.reading, sample.step)) : [[]]
+  const ends = endsOf(reading, phase)
   const keys = new Set([...ends, ...usual.flat()].map(({ life }) => life.key))
   const ofKeys = [...keys].flatMap(key => {
     const only = (all: readonly End[]): End[] => all.filter(({ life }) => life.key === key)
-    return [...tooFew(scene, key, only(ends), usual.map(only)), ...tooMany(scene, key, only(ends), usual.map(only))]
+    return [...tooFew(context, key, only(ends), usual.map(only)), ...tooMany(context, key, only(ends), usual.map(only))]
   })
-  return [...ofKeys, ...doomed(scene)]
+  return [...ofKeys, ...doomed(context)]
 }
 
 interface End {
@@ -29,22 +29,22 @@ interface End {
   readonly isBrief: boolean
 }
 
-const endsOf = (reading: Reading, stretch: Stretch): End[] =>
-  reading.endedIn(stretch).flatMap(life => (life.isDoomed ? [] : [{ life, isBrief: life.born?.stretch === stretch }]))
+const endsOf = (reading: Reading, phase: Phase): End[] =>
+  reading.endedIn(phase).flatMap(life => (life.isDoomed ? [] : [{ life, isBrief: life.born?.phase === phase }]))
 
 const older = (ends: readonly End[]): Life[] => ends.flatMap(({ life, isBrief }) => (isBrief ? [] : [life]))
 const brief = (ends: readonly End[]): Life[] => ends.flatMap(({ life, isBrief }) => (isBrief ? [life] : []))
 
-function tooFew(scene: Scene, key: string, ends: readonly End[], usual: readonly End[][]): Symptom[] {
-  const { reading, stretch, step, expected, differences } = scene
+function tooFew(context: StepContext, key: string, ends: readonly End[], usual: readonly End[][]): Symptom[] {
+  const { reading, phase, step, expected, differences } = context
   if (differences.some(one => one.key === key && one.path === undefined)) return []
   const [first = []] = usual
   const symptom = (what: string, title: string, write: Life['creation']): Symptom[] => {
     const harm = () => neverCame(expected.samples[0].reading, write)
     return [{ oracle: 'counts', id: idOf(what, key), rank: 'effect', title, line: title, mayHeal: true, harm }]
   }
-  const objects = reading.state(stretch).get(key)?.objects ?? []
-  const isKept = objects.some(object => reading.lifeOf(object)?.born?.stretch !== stretch)
+  const objects = reading.state(phase).get(key)?.objects ?? []
+  const isKept = objects.some(object => reading.lifeOf(object)?.born?.phase !== phase)
   if (isKept && usual.every(its => older(its).length > older(ends).length))
     return symptom('kept', `${key} is never replaced`, older(first)[0]?.deletion)
   const isAlwaysMade = step.role !== 'delete' && usual.every(its => brief(its).some(({ creation }) => creation !== undefined))
@@ -52,8 +52,8 @@ function tooFew(scene: Scene, key: string, ends: readonly End[], usual: readonly
   return isAlwaysMade && !isMade ? symptom('never-made', `${key} is never made`, brief(first)[0]?.creation) : []
 }
 
-function tooMany(scene: Scene, key: string, ends: readonly End[], usual: readonly End[][]): Symptom[] {
-  const { reading, fault, isStepOfFault, differences } = scene
+function tooMany(context: StepContext, key: string, ends: readonly End[], usual: readonly End[][]): Symptom[] {
+  const { reading, fault, isStepOfFault, differences } = context
   if (differences.some(one => one.key === key && one.path === undefined)) return []
   const beyond = (of: (ends: readonly End[]) => Life[]): Life[] => of(ends).slice(Math.max(...usual.map(its => of(its).length)))
   const symptom = (what: string, title: string, lives: readonly Life[], excuse: string | undefined): Symptom[] => {
@@ -63,12 +63,12 @@ function tooMany(scene: Scene, key: string, ends: readonly End[], usual: readonl
     const rank = write === undefined ? 'dependent' : what === 'deleted' ? 'object' : 'effect'
     return [{ oracle: 'counts', id: idOf(what, key), rank, title, line, mayHeal: false, excuse, harm: () => didIt(reading, write) }]
   }
-  const lostTitle = `${key} is deleted${reading.state(scene.stretch).has(key) ? ' and made again' : ''}`
+  const lostTitle = `${key} is deleted${reading.state(context.phase).has(key) ? ' and made again' : ''}`
   const briefTitle = `${key} is made and deleted needlessly`
   if (fault !== 'old-list' || !isStepOfFault) {
-    const lost = symptom('deleted', lostTitle, beyond(older).slice(spareAtStart(scene, key)), undefined)
+    const lost = symptom('deleted', lostTitle, beyond(older).slice(spareAtStart(context, key)), undefined)
     const isReplacedAnyway = usual.some(its => older(its).length > 0)
-    return lost.length > 0 ? lost : symptom('surplus', briefTitle, beyond(brief), excuseOfBrief(scene, beyond(brief), isReplacedAnyway))
+    return lost.length > 0 ? lost : symptom('surplus', briefTitle, beyond(brief), excuseOfBrief(context, beyond(brief), isReplacedAnyway))
   }
   // The step was at rest when the fault began, so all that ends later is too much.
   const since = reading.run.fired?.revision ?? 0
@@ -82,13 +82,13 @@ function tooMany(scene: Scene, key: string, ends: readonly End[], usual: readonl
 }
 
 /** How many more the run began the step with than the reference. They were judged then, and it is no loss if they go. */
-function spareAtStart({ reading, step, expected }: Scene, key: string): number {
-  const countBefore = (its: Reading, now: PlayedStep): number => its.stateBefore(now)?.get(key)?.objects.length ?? 0
+function spareAtStart({ reading, step, expected }: StepContext, key: string): number {
+  const countBefore = (its: Reading, now: RecordedStep): number => its.stateBefore(now)?.get(key)?.objects.length ?? 0
   const [usual] = expected.samples
   return Math.max(0, countBefore(reading, step) - countBefore(usual.reading, usual.step))
 }
 
-function excuseOfBrief({ fault, step }: Scene, lives: readonly Life[], isReplacedAnyway: boolean): string | undefined {
+function excuseOfBrief({ fault, step }: StepContext, lives: readonly Life[], isReplacedAnyway: boolean): string | undefined {
   const isPod = lives[0]?.kind === 'Pod'
   if (!lives.some(({ creation, deletion }) => creation !== undefined || (deletion !== undefined && !isPod)))
     return 'A rollout went by another way, and ended the same.'
@@ -98,8 +98,8 @@ function excuseOfBrief({ fault, step }: Scene, lives: readonly Life[], isReplace
   return fault === 'lose' && isGenerated ? 'It could not know that its first try had worked, and removed the surplus.' : undefined
 }
 
-function doomed({ reading, stretch, fault }: Scene): Symptom[] {
-  const lives = reading.endedIn(stretch).filter(({ isDoomed, creation }) => isDoomed && creation !== undefined)
+function doomed({ reading, phase, fault }: StepContext): Symptom[] {
+  const lives = reading.endedIn(phase).filter(({ isDoomed, creation }) => isDoomed && creation !== undefined)
   if (fault === undefined || lives[0] === undefined) return []
   const title = 'It makes children for an owner that is gone'
   const line = `the garbage collector removes ${lives[0].key}${lives.length > 1 ? ` and ${lives.length - 1} more` : ''}`

@@ -1,7 +1,7 @@
 // It crashes: it ends by itself, or its log has a panic that its framework caught. To leave after losing the lead is right.
 
+import { idOf, type Oracle, type Symptom } from '../oracle.js'
 import type { Run } from '../run.js'
-import { idOf, type Oracle, type Symptom } from '../scene.js'
 
 const lineLengthMax = 200
 const idLengthMax = 60
@@ -10,8 +10,8 @@ const panic = /^(?:panic|fatal error): .*|Observed a panic.*|^thread '[^']*' .*p
 /** How Python, Node and Java name what nobody caught. */
 const uncaught = /^(?:Exception in thread "[^"]*" )?[\w.]*(?:Error|Exception)\b.*/gm
 
-export const crash: Oracle = ({ reference, reading: { run, names }, step, stretch }) => {
-  if (run.plan?.kind === 'restart' && stretch !== (step.restart ?? step)) return []
+export const crash: Oracle = ({ reference, reading: { run, names }, step, phase }) => {
+  if (run.plan?.kind === 'restart' && phase !== (step.restart ?? step)) return []
   const symptom = (title: string, said: string | undefined): Symptom[] => {
     const line = said && names.withoutSecrets(said).slice(0, lineLengthMax)
     // Numbers and what is quoted differ from one time to the next.

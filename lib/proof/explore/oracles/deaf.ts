@@ -1,17 +1,16 @@
 // It is deaf: since its watches failed it has given one up, or a step that the reference answers gets no answer at all.
 
-import type { Oracle } from '../scene.js'
+import type { Oracle } from '../oracle.js'
 import { state } from './state.js'
 
-export const deaf: Oracle = scene => {
-  const { fault, step, stretch, isStepOfFault, isAfterUnseen, expected } = scene
+export const deaf: Oracle = context => {
+  const { fault, step, phase, isStepOfFault, isAfterUnseen, expected } = context
   if (fault !== 'break' && fault !== 'gap' && fault !== 'late') return []
   const lost = step.unwatched ?? []
   // What happened within a gap it may have missed, and hear well all the same.
   const wasTold = fault === 'break' || !(isStepOfFault || isAfterUnseen)
-  const isSilent =
-    wasTold && stretch.requests.length === 0 && expected.samples.every(one => one.step.requests.some(({ changed }) => changed))
-  if ((lost.length === 0 && !isSilent) || state(scene).every(({ excuse }) => excuse !== undefined)) return []
+  const isSilent = wasTold && phase.requests.length === 0 && expected.samples.every(one => one.step.requests.some(({ changed }) => changed))
+  if ((lost.length === 0 && !isSilent) || state(context).every(({ excuse }) => excuse !== undefined)) return []
   const line = lost.length > 0 ? `it no longer watches ${lost.join(', ')}` : `it writes nothing in the step ${step.name}`
   return [{ oracle: 'deaf', id: 'deaf', rank: 'deaf', title: 'It is deaf after its watch failed', line, mayHeal: true }]
 }

@@ -2,19 +2,19 @@
 // one shows that it means to look after its children.
 
 import { isMissing } from '../differences.js'
+import type { Oracle } from '../oracle.js'
 import { resourceOf } from '../requests.js'
-import type { Oracle } from '../scene.js'
 import { isBenign } from './benign.js'
 
-export const drift: Oracle = scene => {
-  const { reading, step, isStepOfFault, differences } = scene
+export const drift: Oracle = context => {
+  const { reading, step, isStepOfFault, differences } = context
   const child = reading.run.plan?.child
   if (child === undefined || !isStepOfFault) return []
   const isDeleted = child.how === 'delete'
   const end = ` ${child.namespace && `${child.namespace}/`}${child.name}`
   const isLeft = (one: (typeof differences)[number]): boolean =>
     one.key.endsWith(end) && (isDeleted ? isMissing(one) : one.path === `.${child.path?.join('.')}`)
-  const left = differences.find(one => isLeft(one) && !isBenign(scene, one))
+  const left = differences.find(one => isLeft(one) && !isBenign(context, one))
   if (left === undefined) return []
   const made = reading.run.steps.flatMap(({ requests }) => requests).filter(({ changes }) => changes.some(({ type }) => type === 'created'))
   const watchesChildren = made.some(request => step.watched.includes(resourceOf(request)))

@@ -1,11 +1,11 @@
 // A leader goes on writing after its lease has run out and another process has taken it.
 
-import type { Oracle } from '../scene.js'
+import type { Oracle } from '../oracle.js'
 
-export const leader: Oracle = ({ reading, step, stretch }) => {
+export const leader: Oracle = ({ reading, step, phase }) => {
   const { deposed, fired, steps } = reading.run
   if (deposed === undefined || steps.indexOf(step) < steps.findIndex(({ name }) => name === fired?.step)) return []
-  const writes = stretch.requests.filter(
+  const writes = phase.requests.filter(
     ({ user, verb, resource, revision = Number.POSITIVE_INFINITY }) =>
       user === deposed.user &&
       revision > deposed.revision &&

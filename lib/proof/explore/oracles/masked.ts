@@ -1,6 +1,6 @@
 // A masked value is not compared with the reference, but within its run: a password stays what it was, and its copies match it.
 
-import { idOf, type Oracle, type Scene, type Symptom } from '../scene.js'
+import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
 import type { State } from '../state.js'
 
 /** Shorter values are equal by chance too often. */
@@ -11,10 +11,10 @@ interface Place {
   readonly path: string
 }
 
-export const masked: Oracle = scene => {
-  const { reference, reading, stretch, fault, unseen } = scene
+export const masked: Oracle = context => {
+  const { reference, reading, phase, fault, unseen } = context
   if (fault === undefined || fault === 'drift' || unseen !== undefined) return []
-  const state = reading.state(stretch)
+  const state = reading.state(phase)
   const places = [...state].flatMap(([key, { objects, fields }]) =>
     [...fields]
       .filter(([path, value]) => objects.length === 1 && value.length >= lengthMin && reference.anyValue.has(`${key} ${path}`))
@@ -22,32 +22,32 @@ export const masked: Oracle = scene => {
       .filter(([path]) => !reference.steps.values().next().value?.samples[0].state.get(key)?.fields.has(path))
       .map(([path]): Place => ({ key, path }))
   )
-  return [...places.flatMap(place => changed(scene, place)), ...places.flatMap(place => apart(scene, place, places))]
+  return [...places.flatMap(place => changed(context, place)), ...places.flatMap(place => apart(context, place, places))]
 }
 
 const valueAt = (state: State | undefined, { key, path }: Place): string | undefined => state?.get(key)?.fields.get(path)
 
-function changed({ reading, step, stretch, expected }: Scene, place: Place): Symptom[] {
+function changed({ reading, step, phase, expected }: StepContext, place: Place): Symptom[] {
   // An object that is made again is for the counts to judge.
   const isNew = reading
-    .state(stretch)
+    .state(phase)
     .get(place.key)
-    ?.objects.some(object => reading.lifeOf(object)?.born?.stretch === stretch)
+    ?.objects.some(object => reading.lifeOf(object)?.born?.phase === phase)
   if (isNew || /^\.(status|metadata)\./.test(place.path)) return []
   const isKept =
-    stretch !== step || expected.samples.every(one => valueAt(one.reading.stateBefore(one.step), place) === valueAt(one.state, place))
-  const was = valueAt(stretch === step ? reading.stateBefore(step) : reading.state(step), place)
-  if (!isKept || was === undefined || was === valueAt(reading.state(stretch), place)) return []
+    phase !== step || expected.samples.every(one => valueAt(one.reading.stateBefore(one.step), place) === valueAt(one.state, place))
+  const was = valueAt(phase === step ? reading.stateBefore(step) : reading.state(step), place)
+  if (!isKept || was === undefined || was === valueAt(reading.state(phase), place)) return []
   const title = `${place.key} gets a new ${place.path}`
   return [{ oracle: 'state', id: idOf('renewed', place.key, place.path), rank: 'field', title, line: title, mayHeal: false }]
 }
 
-function apart({ reading, stretch, expected }: Scene, source: Place, places: readonly Place[]): Symptom[] {
+function apart({ reading, phase, expected }: StepContext, source: Place, places: readonly Place[]): Symptom[] {
   // Labels and annotations may name the process or the pass that wrote them.
   if (source.path.startsWith('.metadata.')) return []
   const has = (state: State, copy: Place): boolean => valueAt(state, copy)?.includes(valueAt(state, source) ?? '\0') === true
   return places
-    .filter(copy => !has(reading.state(stretch), copy) && expected.samples.every(({ state }) => has(state, copy)))
+    .filter(copy => !has(reading.state(phase), copy) && expected.samples.every(({ state }) => has(state, copy)))
     .map(copy => {
       const title = `${copy.key} ${copy.path} does not match ${source.key} ${source.path}`
       return { oracle: 'state', id: idOf('mismatch', copy.key, copy.path), rank: 'field', title, line: title, mayHeal: true }

@@ -1,10 +1,10 @@
 // One of the user's `always` and `eventually` does not hold.
 
+import { idOf, type Oracle } from '../oracle.js'
 import type { Run } from '../run.js'
-import { idOf, type Oracle } from '../scene.js'
 
-export const promises: Oracle = ({ reference, reading: { run, names }, step, stretch }) => {
-  if (stretch !== step) return []
+export const promises: Oracle = ({ reference, reading: { run, names }, step, phase }) => {
+  if (phase !== step) return []
   const breaks = (other: Run, promise: string): boolean => other.broken.some(({ guarantee }) => guarantee === promise)
   // What the reference breaks too is reported of the reference, and must not hide what a fault does.
   const isNews = (promise: string): boolean => run.plan === undefined || !reference.runs.every(other => breaks(other, promise))

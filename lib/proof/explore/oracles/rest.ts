@@ -1,20 +1,20 @@
 // A step does not end: things never come to rest, or the API goes on refusing the step itself.
 
 import { addTo } from '../../../runtime/std/index.js'
-import { idOf, type Oracle } from '../scene.js'
+import { idOf, type Oracle } from '../oracle.js'
 
-export const restless: Oracle = ({ reading, stretch, expected }) => {
-  if (stretch.isAtRest || expected.samples.some(({ step }) => !step.isAtRest)) return []
+export const restless: Oracle = ({ reading, phase, expected }) => {
+  if (phase.isAtRest || expected.samples.some(({ step }) => !step.isAtRest)) return []
   const writes = new Map<string, number[]>()
-  for (const request of stretch.requests) if (request.changed) addTo(writes, reading.textOf(request), request.sequence)
+  for (const request of phase.requests) if (request.changed) addTo(writes, reading.textOf(request), request.sequence)
   const [write, all] = [...writes].sort(([, a], [, b]) => b.length - a.length)[0] ?? []
   const title = 'It never comes to rest'
   const line = write === undefined ? title : `${write}: ${all?.length} times`
   return [{ oracle: 'restless', id: idOf('restless', write ?? 'cluster'), rank: 'rest', title, line, mayHeal: true, harm: () => write }]
 }
 
-export const refused: Oracle = ({ reading, step, stretch }) => {
-  if (step.refusal === undefined || stretch !== step) return []
+export const refused: Oracle = ({ reading, step, phase }) => {
+  if (step.refusal === undefined || phase !== step) return []
   const title = `The API goes on refusing the step ${step.name}`
   const line = `${title}: ${reading.names.withoutSecrets(step.refusal)}`
   return [{ oracle: 'refusal', id: idOf('refused', step.name), rank: 'deaf', title, line, mayHeal: true }]

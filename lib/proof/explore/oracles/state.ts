@@ -2,65 +2,65 @@
 
 import { isExtra, isMissing } from '../differences.js'
 import { harmOf } from '../harm.js'
-import { type Difference, idOf, type Oracle, type Scene, type Symptom } from '../scene.js'
+import { type Difference, idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
 import { excuseOf, isBenign } from './benign.js'
 
 const valueLengthMax = 60
 
-export const state: Oracle = scene =>
-  scene.differences
-    .filter(difference => !isBenign(scene, difference))
+export const state: Oracle = context =>
+  context.differences
+    .filter(difference => !isBenign(context, difference))
     .map(difference => ({
       mayHeal: true,
-      harm: () => harmOf(scene, difference),
-      excuse: excuseOf(scene, difference),
-      ...(difference.path === undefined ? ofObject(scene, difference) : ofField(scene, difference, difference.path))
+      harm: () => harmOf(context, difference),
+      excuse: excuseOf(context, difference),
+      ...(difference.path === undefined ? ofObject(context, difference) : ofField(context, difference, difference.path))
     }))
 
 type Told = Pick<Symptom, 'oracle' | 'id' | 'rank' | 'title' | 'line'> & Partial<Symptom>
 
-function ofObject(scene: Scene, difference: Difference): Told {
+function ofObject(context: StepContext, difference: Difference): Told {
   const { key, expected, actual } = difference
-  const rank = isDependent(scene, key) ? 'dependent' : 'object'
+  const rank = isDependent(context, key) ? 'dependent' : 'object'
   const told = (oracle: Told['oracle'], what: string, title: string): Told => {
     const line = Number(expected) + Number(actual) === 1 ? title : `there are ${actual} of ${key}, not ${expected}`
     return { oracle, id: idOf(what, key), rank, title, line }
   }
   // A state has what was there before the run only once it is written.
-  const lives = [scene.reading, scene.expected.samples[0].reading].flatMap(({ lives }) =>
+  const lives = [context.reading, context.expected.samples[0].reading].flatMap(({ lives }) =>
     [...lives.values()].filter(life => life.key === key)
   )
   if (lives.every(({ born, ended }) => born === undefined && ended === undefined))
     return isMissing(difference) ? told('state', 'unchanged', `${key} is never changed`) : told('state', 'changed', `${key} is changed`)
   if (isMissing(difference)) return told('state', 'missing', `${key} is missing`)
-  const { reading, stretch, step } = scene
-  const objects = reading.state(stretch).get(key)?.objects ?? []
+  const { reading, phase, step } = context
+  const objects = reading.state(phase).get(key)?.objects ?? []
   const stuck = objects.flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? [] : (metadata.finalizers ?? [])))
   // Those of Kubernetes only wait for other objects.
   const own = stuck.filter(name => !/^(kubernetes\.io\/|foregroundDeletion$|orphan$)/.test(name))
   if (own.length > 0) return { ...told('finalizer', 'stuck', `${key} is never deleted: the finalizer ${own[0]} sticks`), rank: 'finalizer' }
-  if (reading.revivedIn(stretch).some(life => life.key === key))
+  if (reading.revivedIn(phase).some(life => life.key === key))
     return { ...told('state', 'extra', `${key} comes back after its deletion`), rank: 'finalizer', mayHeal: false }
   if (step.role === 'delete') return told('left-over', 'extra', `${key} is left over`)
   return told('state', 'extra', expected === '0' ? `${key} should not exist` : `there are too many of ${key}`)
 }
 
-function ofField(scene: Scene, { key, expected, actual }: Difference, path: string): Told {
-  const rank = path.startsWith('.status') ? 'status' : isDependent(scene, key) ? 'dependent' : 'field'
+function ofField(context: StepContext, { key, expected, actual }: Difference, path: string): Told {
+  const rank = path.startsWith('.status') ? 'status' : isDependent(context, key) ? 'dependent' : 'field'
   const id = idOf('differs', key, path)
   if (path === '.metadata.deletionTimestamp' && actual !== undefined) {
-    const deletion = scene.reading
-      .state(scene.stretch)
+    const deletion = context.reading
+      .state(context.phase)
       .get(key)
-      ?.objects.map(object => scene.reading.lifeOf(object)?.deletion)[0]
+      ?.objects.map(object => context.reading.lifeOf(object)?.deletion)[0]
     const title = `${key} is being deleted`
     // It is the same mistake as a deletion that went through.
     return { oracle: 'state', id: idOf('deleted', key), rank: deletion === undefined ? rank : 'object', title, line: title }
   }
   const title = `${key} ${actual === undefined ? 'lacks' : expected === undefined ? 'should not have' : 'has a wrong'} ${path}`
   if (key.startsWith('Secret ') && /^\.(data|metadata\.annotations)/.test(path)) return { oracle: 'state', id, rank, title, line: title }
-  const usual = scene.expected.samples[0].reading
-  const [is, not] = [actual, expected].map(value => value && usual.names.withoutSecrets(scene.reading.names.withoutSecrets(value)))
+  const usual = context.expected.samples[0].reading
+  const [is, not] = [actual, expected].map(value => value && usual.names.withoutSecrets(context.reading.names.withoutSecrets(value)))
   return { oracle: 'state', id, rank, title, line: `${key} ${path}: ${shown(is, not)}, not ${shown(not, is)}` }
 }
 
@@ -75,9 +75,9 @@ function shown(value: string | undefined, other = ''): string {
 }
 
 /** It only follows another object: Kubernetes made it for its owner, or its owner is itself missing or extra. */
-function isDependent({ reading, stretch, expected, differences }: Scene, key: string): boolean {
+function isDependent({ reading, phase, expected, differences }: StepContext, key: string): boolean {
   const [usual] = expected.samples
-  const own = reading.state(stretch).get(key)?.objects[0]
+  const own = reading.state(phase).get(key)?.objects[0]
   const [its, object] = own === undefined ? [usual.reading, usual.state.get(key)?.objects[0]] : [reading, own]
   const owners = (object?.metadata.ownerReferences ?? []).map(({ uid }) => its.lives.get(uid)?.key)
   if (object === undefined || owners.length === 0) return false

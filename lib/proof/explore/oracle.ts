@@ -3,21 +3,21 @@
 import type { PlanKind } from './plan.js'
 import type { Reading } from './reading.js'
 import type { Expected, Reference } from './reference.js'
-import type { PlayedStep, Stretch } from './run.js'
+import type { Phase, RecordedStep } from './run.js'
 import type { State } from './state.js'
 
-export interface Scene {
+export interface StepContext {
   readonly reference: Reference
   readonly expected: Expected
   readonly reading: Reading
-  readonly step: PlayedStep
+  readonly step: RecordedStep
   /** The step itself, or the restart at rest after it. */
-  readonly stretch: Stretch
+  readonly phase: Phase
   /** The fault, once it has fired. */
   readonly fault: PlanKind | undefined
   readonly isStepOfFault: boolean
   /** The operator never saw this earlier step, so it may rightly have done less than in the reference. */
-  readonly unseen: PlayedStep | undefined
+  readonly unseen: RecordedStep | undefined
   /** That was the step before this one. */
   readonly isAfterUnseen: boolean
   /** The state at this step in a run that left that step out. */
@@ -33,7 +33,7 @@ export interface Difference {
   readonly actual: string | undefined
 }
 
-export type Oracle = (scene: Scene) => Symptom[]
+export type Oracle = (context: StepContext) => Symptom[]
 
 export type OracleName =
   | 'crash'

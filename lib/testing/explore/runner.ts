@@ -5,12 +5,12 @@ import { brokenNow } from '../../proof/check/index.js'
 import {
   isExpected,
   type Mark,
+  type Phase,
   type Plan,
-  type PlayedStep,
+  type RecordedStep,
   type Reference,
   type Run,
   resourceOf,
-  type Stretch,
   stateText
 } from '../../proof/explore/index.js'
 import { openRequests } from '../history.js'
@@ -19,12 +19,12 @@ import type { Program } from '../run/program.js'
 import type { RunningCluster } from '../start-cluster.js'
 import type { SearchOptions } from './options.js'
 import type { Position, Recorder } from './recorder.js'
-import { type Scene, type Wait, waitForRest } from './rest.js'
-import { type Act, closingActs, perform, userActs } from './script.js'
+import { closingSteps, perform, type RunStep, userSteps } from './script.js'
 import { Supervision } from './supervision.js'
+import { type RunState, type Wait, waitUntilQuiet } from './wait.js'
 
 /** What to play. */
-export interface Part {
+export interface RunSpec {
   readonly plan?: Plan
   readonly omitted?: string
   /** Absent: it is being learnt, and each step is over when the operator has been quiet for `patienceMs`. */
@@ -36,10 +36,10 @@ export interface Part {
   /** The run ends with the first step on which the operator acts. If that is none of the user's, it gets so long after the last of them. */
   readonly firstWriteMs?: number
   /** How long the last step is watched for late writes after it seems over. */
-  readonly lingerMs?: number
+  readonly lateWaitMs?: number
 }
 
-export interface Stage {
+export interface RunEnvironment {
   readonly cluster: RunningCluster
   readonly operator: Program
   readonly options: SearchOptions
@@ -63,69 +63,69 @@ const logCharactersMax = 256 << 10
 const stepMsMax = 120_000
 /** For the first request, and for a step that the API fails in passing. */
 const startMsMin = 10_000
-const lullQuietMs = 300
+const idleQuietMs = 300
 /** Of a lull, beyond what the step takes in the reference. */
-const lullMsMax = 5_000
-const lullRequestsMax = 40
+const idleWaitMsMax = 5_000
+const idleRequestsMax = 40
 /** A step that has not ended after so long a quiet is waiting for the operator. */
 const stepBlockedMs = 1_000
 /** A restart is expected to mend things at once, or not at all. */
 const restartPatienceMs = 3_000
 /** An operator that wakes up so often after it seemed done does so for ever. */
-export const wakingsMax = 6
+export const lateWritesMax = 6
 
-export const hasActed = ({ role, requests, commands }: PlayedStep): boolean =>
+export const hasActed = ({ role, requests, commands }: RecordedStep): boolean =>
   role !== 'start' && (commands.length > 0 || requests.some(({ changed }) => changed))
 
-export class Play implements Scene {
+export class Runner implements RunState {
   readonly cluster: RunningCluster
   readonly recorder: Recorder
   readonly signal: AbortSignal
-  readonly stage: Stage
+  readonly environment: RunEnvironment
   readonly operator: Supervision
   /** The store's revision before each step. */
   readonly revisions = new Map<string, number>()
   fired: Run['fired']
   deposed: Run['deposed']
   /** How often the operator woke up while the last step was watched for late writes. */
-  wakings = 0
-  readonly #part: Part
-  readonly #acts: Act[]
-  readonly #steps: PlayedStep[] = []
+  lateWrites = 0
+  readonly #spec: RunSpec
+  readonly #script: RunStep[]
+  readonly #steps: RecordedStep[] = []
   readonly #marks: Mark[] = []
   readonly #broken = new Map<string, Run['broken'][number]>()
   readonly #beganMs = performance.now()
-  #act: Act
+  #step: RunStep
   #open: Open
   #isApplying = false
   #refusal: string | undefined
-  #trigger: { readonly rule: RuleHandle; act(): unknown } | undefined
+  #trigger: { readonly rule: RuleHandle; action(): unknown } | undefined
   #ahead: RuleHandle | undefined
   #isWrong = false
 
-  constructor(stage: Stage, recorder: Recorder, part: Part, signal: AbortSignal) {
-    this.stage = stage
-    this.cluster = stage.cluster
+  constructor(environment: RunEnvironment, recorder: Recorder, spec: RunSpec, signal: AbortSignal) {
+    this.environment = environment
+    this.cluster = environment.cluster
     this.recorder = recorder
     this.signal = signal
-    this.#part = part
-    const [watched = [], ...others] = part.reference?.runs.map(({ steps }) => steps[0]?.watched ?? []) ?? []
+    this.#spec = spec
+    const [watched = [], ...others] = spec.reference?.runs.map(({ steps }) => steps[0]?.watched ?? []) ?? []
     const always = watched.filter(resource => others.every(other => other.includes(resource)))
-    this.operator = new Supervision(stage.operator, recorder, always, (what, text) => this.#mark(what, text))
-    this.#act = { name: 'start', role: 'start', apply: () => this.operator.start() }
-    this.#acts = [this.#act, ...userActs(stage.options.steps)]
+    this.operator = new Supervision(environment.operator, recorder, always, (what, text) => this.#mark(what, text))
+    this.#step = { name: 'start', role: 'start', apply: () => this.operator.start() }
+    this.#script = [this.#step, ...userSteps(environment.options.steps)]
     this.#open = this.#opened()
   }
 
   /** The name of the step that begins next. Undefined: there is none, or the last one ended wrong. */
   get next(): string | undefined {
-    if (this.#isWrong || (this.#steps.length > 0 && this.#act.name === this.#part.lastStep)) return undefined
-    if (this.#part.firstWriteMs !== undefined && this.#steps.some(hasActed)) return undefined
-    if (this.#steps.length === this.#acts.length && this.#act.role === 'user') {
-      const hasRest = this.#part.reference?.runs[0]?.steps.some(({ name }) => name === 'delete-rest')
-      this.#acts.push(...closingActs(this.stage.options.steps, this.recorder, hasRest))
+    if (this.#isWrong || (this.#steps.length > 0 && this.#step.name === this.#spec.lastStep)) return undefined
+    if (this.#spec.firstWriteMs !== undefined && this.#steps.some(hasActed)) return undefined
+    if (this.#steps.length === this.#script.length && this.#step.role === 'user') {
+      const hasRest = this.#spec.reference?.runs[0]?.steps.some(({ name }) => name === 'delete-rest')
+      this.#script.push(...closingSteps(this.environment.options.steps, this.recorder, hasRest))
     }
-    return this.#acts[this.#steps.length]?.name
+    return this.#script[this.#steps.length]?.name
   }
 
   /** The step is still being applied: it waits for the operator, or the API fails it. */
@@ -145,19 +145,19 @@ export class Play implements Scene {
   /** Begins to apply the next step, and does not wait for that. */
   async begin(): Promise<void> {
     const name = this.next as string
-    const act = this.#acts[this.#steps.length] as Act
+    const step = this.#script[this.#steps.length] as RunStep
     // Timestamps have whole seconds, and operators compare them. In the reference no two steps fall into the same one.
-    if (act.role === 'user' && this.#act.role === 'user') await sleep(1_000 - (Date.now() % 1_000), undefined, { signal: this.signal })
-    this.#act = act
+    if (step.role === 'user' && this.#step.role === 'user') await sleep(1_000 - (Date.now() % 1_000), undefined, { signal: this.signal })
+    this.#step = step
     this.#refusal = undefined
     this.revisions.set(name, this.recorder.revision)
     this.#mark('step', `Step ${name} begins`)
-    if (name === this.#part.omitted) return
-    if (act.role === 'start') return void (await act.apply(this.cluster))
+    if (name === this.#spec.omitted) return
+    if (step.role === 'start') return void (await step.apply(this.cluster))
     this.#isApplying = true
     // Its webhooks are down with it, for however long the plan says.
     const isKeptDown = (): boolean => this.operator.leader.pid === undefined && this.operator.exits.length === 0
-    void perform(act, this.cluster, { forMs: Math.max(startMsMin, this.#part.patienceMs), isKeptDown }, this.signal)
+    void perform(step, this.cluster, { forMs: Math.max(startMsMin, this.#spec.patienceMs), isKeptDown }, this.signal)
       .catch(error => {
         this.#refusal = error instanceof Error ? error.message : String(error)
       })
@@ -167,13 +167,13 @@ export class Play implements Scene {
   }
 
   /** Waits until the step is over. Says whether all is as it should be. */
-  async rest(): Promise<boolean> {
-    const { reference, patienceMs, firstWriteMs = 0 } = this.#part
-    const isLast = this.#act.name === this.stage.options.steps.at(-1)?.name
+  async waitForStepEnd(): Promise<boolean> {
+    const { reference, patienceMs, firstWriteMs = 0 } = this.#spec
+    const isLast = this.#step.name === this.environment.options.steps.at(-1)?.name
     const isRight = this.recorder.cached(() => reference !== undefined && this.#isRight(this.#withStep(false)))
     const hasFailed = (): boolean => reference === undefined && (this.#refusal !== undefined || this.operator.exits.length > 0)
     // A fault may do its harm a moment after all looks right.
-    const graceMs = (): number => (this.fired?.step === this.#act.name ? lullQuietMs : 0)
+    const graceMs = (): number => (this.fired?.step === this.#step.name ? idleQuietMs : 0)
     await this.#wait(patienceMs, quietMs => {
       if (hasFailed()) return true
       if (this.#isApplying) return false
@@ -189,40 +189,40 @@ export class Play implements Scene {
    * Waits while a fault lasts, until the operator has done what it does under it: it has asked nothing for as long as its timers take in the
    * reference. One that goes on and on, as it may on a view that is wrong, is cut short.
    */
-  async lull(quietMsMin = 0): Promise<void> {
+  async waitUntilIdle(quietMsMin = 0): Promise<void> {
     if (!this.operator.isListening) await this.until(quietMs => this.operator.isListening || quietMs >= startMsMin, stepMsMax)
     const { silenceMs = 0, ms = 0, requests = [] } = this.#usual ?? {}
     const from = this.recorder.position
-    const needsMs = (): number => lullQuietMs + (this.#isApplying ? stepBlockedMs : this.operator.leader.pid === undefined ? 0 : silenceMs)
-    await waitForRest(this, {
-      limitMs: lullMsMax + ms,
+    const needsMs = (): number => idleQuietMs + (this.#isApplying ? stepBlockedMs : this.operator.leader.pid === undefined ? 0 : silenceMs)
+    await waitUntilQuiet(this, {
+      limitMs: idleWaitMsMax + ms,
       countsRequests: true,
-      isOver: quietMs => quietMs >= Math.max(needsMs(), Math.min(quietMsMin, this.#part.patienceMs)),
-      isCutShort: () => this.recorder.since(from).requests.length > 2 * requests.length + lullRequestsMax
+      isOver: quietMs => quietMs >= Math.max(needsMs(), Math.min(quietMsMin, this.#spec.patienceMs)),
+      isCutShort: () => this.recorder.since(from).requests.length > 2 * requests.length + idleRequestsMax
     })
   }
 
   async until(isOver: Wait['isOver'], limitMs: number): Promise<void> {
-    await waitForRest(this, { isOver, limitMs })
+    await waitUntilQuiet(this, { isOver, limitMs })
   }
 
   /** Waits for the end of the step, and closes it. */
   async finish(): Promise<boolean> {
-    if (this.#act.name === this.#part.omitted) return this.skip()
-    const isRight = await this.rest()
-    if (isRight && this.#act.name === this.#part.lastStep) await this.#linger()
+    if (this.#step.name === this.#spec.omitted) return this.skip()
+    const isRight = await this.waitForStepEnd()
+    if (isRight && this.#step.name === this.#spec.lastStep) await this.#waitForLateWrites()
     return this.close(isRight)
   }
 
   /** Closes a step that has come to rest. If it is wrong, the run ends, after a look at whether a restart mends it. */
   async close(isRight: boolean): Promise<boolean> {
-    this.#mark('judged', `Step ${this.#act.name} ends ${isRight ? 'as expected' : 'wrong'}`)
+    this.#mark('judged', `Step ${this.#step.name} ends ${isRight ? 'as expected' : 'wrong'}`)
     // A step that gave up waiting for a slow operator has done no harm if all came right in the end.
     if (isRight) this.#refusal = undefined
     this.#noteBroken(this.#unkept())
     this.#push(false, isRight ? [] : await this.#unwatched())
     this.#isWrong = !isRight
-    if (!isRight && this.#part.reference !== undefined && this.#steps.at(-1)?.isAtRest) await this.restart()
+    if (!isRight && this.#spec.reference !== undefined && this.#steps.at(-1)?.isAtRest) await this.restart()
     return isRight
   }
 
@@ -235,19 +235,19 @@ export class Play implements Scene {
 
   /** Restarts the operator after the last step, and records what follows. */
   async restart(): Promise<void> {
-    const last = this.#steps.pop() as PlayedStep
-    const steps = (): PlayedStep[] => [...this.#steps, { ...last, restart: this.#stretch() }]
+    const last = this.#steps.pop() as RecordedStep
+    const steps = (): RecordedStep[] => [...this.#steps, { ...last, restart: this.#phase() }]
     await this.operator.kill()
     await this.operator.start()
     const isRight = this.recorder.cached(() => this.#isRight(steps()))
-    const patienceMs = this.#isWrong ? Math.min(restartPatienceMs, this.#part.patienceMs) : this.#part.patienceMs
+    const patienceMs = this.#isWrong ? Math.min(restartPatienceMs, this.#spec.patienceMs) : this.#spec.patienceMs
     await this.#wait(patienceMs, quietMs =>
       this.operator.isListening ? quietMs >= patienceMs || isRight() : quietMs >= Math.max(patienceMs, startMsMin)
     )
     this.operator.stopExpecting()
     this.#isWrong ||= !isRight()
     this.#noteBroken([])
-    this.#steps.push(steps().at(-1) as PlayedStep)
+    this.#steps.push(steps().at(-1) as RecordedStep)
     this.#open = this.#opened()
   }
 
@@ -258,99 +258,99 @@ export class Play implements Scene {
    */
   async putWatchesAhead(): Promise<void> {
     const before = this.#ahead
-    const { group } = this.stage.operator
+    const { group } = this.environment.operator
     this.#ahead = await this.cluster.chaos.api({ group, resource: foreground, changes: true, hold: 'after', delayMs: answerDelayMs })
     await before?.heal()
   }
 
   /** Calls `act` once, when the rule has fired. */
-  when(rule: RuleHandle, act: () => unknown): void {
-    this.#trigger = { rule, act }
+  when(rule: RuleHandle, action: () => unknown): void {
+    this.#trigger = { rule, action }
   }
 
   fire(revision = this.recorder.revision, atMs = Date.now()): void {
-    const { step = '', text = '' } = this.#part.plan ?? {}
+    const { step = '', text = '' } = this.#spec.plan ?? {}
     this.fired = { step, revision }
     this.#marks.push({ atMs, what: 'fault', text: `The fault: ${text}` })
   }
 
   async react(): Promise<boolean> {
     // Between two steps it is the next one's fault that is at work.
-    const step = (this.#steps.at(-1)?.name === this.#act.name && this.next) || this.#act.name
-    if (await this.operator.look(step, this.#part.reference !== undefined)) return true
+    const step = (this.#steps.at(-1)?.name === this.#step.name && this.next) || this.#step.name
+    if (await this.operator.look(step, this.#spec.reference !== undefined)) return true
     const trigger = this.#trigger
     if (trigger === undefined || (await trigger.rule.hits()) === 0) return false
     this.#trigger = undefined
-    await trigger.act()
+    await trigger.action()
     return true
   }
 
   stateText(): string {
-    return stateText(this.#runOf(this.#withStep(false)), { reference: this.#part.reference, ignore: this.stage.options.ignore })
+    return stateText(this.#runOf(this.#withStep(false)), { reference: this.#spec.reference, ignore: this.environment.options.ignore })
   }
 
   /** This step in the reference. */
-  get #usual(): PlayedStep | undefined {
-    return this.#part.reference?.runs[0]?.steps.find(({ name }) => name === this.#act.name)
+  get #usual(): RecordedStep | undefined {
+    return this.#spec.reference?.runs[0]?.steps.find(({ name }) => name === this.#step.name)
   }
 
   async #wait(patienceMs: number, isOver: Wait['isOver']): Promise<readonly number[]> {
     const usual = this.#usual
-    const { isAtRest, silences } = await waitForRest(this, { isOver, usual, limitMs: stepMsMax + 2 * patienceMs + (usual?.ms ?? 0) })
+    const { isAtRest, silences } = await waitUntilQuiet(this, { isOver, usual, limitMs: stepMsMax + 2 * patienceMs + (usual?.ms ?? 0) })
     this.#open.isAtRest = isAtRest
     this.#open.silenceMs = Math.max(this.#open.silenceMs, ...silences)
     return silences
   }
 
   /** After a late write it waits only a little longer than that silence, for the next turn of the same timer. */
-  async #linger(): Promise<void> {
-    const { lingerMs } = this.#part
-    if (lingerMs === undefined) return
-    const silences = await this.#wait(lingerMs, (quietMs, ended) => {
-      const forMs = ended.length === 0 ? lingerMs : 1.2 * Math.max(...ended) + restartPatienceMs
-      return ended.length >= wakingsMax || quietMs >= forMs
+  async #waitForLateWrites(): Promise<void> {
+    const { lateWaitMs } = this.#spec
+    if (lateWaitMs === undefined) return
+    const silences = await this.#wait(lateWaitMs, (quietMs, ended) => {
+      const forMs = ended.length === 0 ? lateWaitMs : 1.2 * Math.max(...ended) + restartPatienceMs
+      return ended.length >= lateWritesMax || quietMs >= forMs
     })
-    this.wakings = silences.length
+    this.lateWrites = silences.length
   }
 
-  #isRight(steps: readonly PlayedStep[]): boolean {
-    return isExpected(this.#part.reference as Reference, this.#runOf(steps)) && this.#unkept().length === 0
+  #isRight(steps: readonly RecordedStep[]): boolean {
+    return isExpected(this.#spec.reference as Reference, this.#runOf(steps)) && this.#unkept().length === 0
   }
 
   /** An `eventually` is due after the user's last step, and after each other step after which the reference keeps it. */
   #unkept(): readonly { readonly guarantee: string; readonly excerpt: string }[] {
-    const { eventually = {}, steps } = this.stage.options
+    const { eventually = {}, steps } = this.environment.options
     const unkept = brokenNow(eventually, this.recorder.past.now)
-    if (this.#act.name === steps.at(-1)?.name) return unkept
+    if (this.#step.name === steps.at(-1)?.name) return unkept
     const isKept = ({ steps }: Run, guarantee: string): boolean => steps[this.#steps.length]?.kept?.includes(guarantee) === true
-    return unkept.filter(({ guarantee }) => this.#part.reference?.runs.every(run => isKept(run, guarantee)))
+    return unkept.filter(({ guarantee }) => this.#spec.reference?.runs.every(run => isKept(run, guarantee)))
   }
 
   #noteBroken(unkept: readonly { readonly guarantee: string; readonly excerpt: string }[]): void {
     for (const broken of [...this.recorder.past.broken, ...unkept])
-      if (!this.#broken.has(broken.guarantee)) this.#broken.set(broken.guarantee, { ...broken, step: this.#act.name })
+      if (!this.#broken.has(broken.guarantee)) this.#broken.set(broken.guarantee, { ...broken, step: this.#step.name })
   }
 
   async #unwatched(): Promise<string[]> {
-    const open = await openRequests(this.cluster, { group: this.stage.operator.group })
+    const open = await openRequests(this.cluster, { group: this.environment.operator.group })
     return this.watched.filter(resource => !open.some(request => request.verb === 'watch' && resourceOf(request) === resource))
   }
 
   #push(isUnseen: boolean, unwatched: readonly string[] = []): void {
-    const promises = Object.entries(this.stage.options.eventually ?? {})
+    const promises = Object.entries(this.environment.options.eventually ?? {})
     const kept = promises.filter(([, promise]) => !promise(this.recorder.past.now)).map(([guarantee]) => guarantee)
-    this.#steps.push({ ...(this.#withStep(isUnseen).at(-1) as PlayedStep), kept, unwatched })
+    this.#steps.push({ ...(this.#withStep(isUnseen).at(-1) as RecordedStep), kept, unwatched })
     this.#open = this.#opened()
   }
 
   /** The steps so far, with the open one as it is now. */
-  #withStep(isUnseen: boolean): PlayedStep[] {
+  #withStep(isUnseen: boolean): RecordedStep[] {
     const { recorder } = this
     const refusal = this.#refusal ?? (this.#isApplying && !this.#open.isAtRest ? 'the step did not end' : undefined)
-    const step: PlayedStep = {
-      ...this.#stretch(),
-      name: this.#act.name,
-      role: this.#act.role,
+    const step: RecordedStep = {
+      ...this.#phase(),
+      name: this.#step.name,
+      role: this.#step.role,
       isUnseen,
       watched: this.watched,
       listedAtAnyVersion: recorder.resources(({ verb, resourceVersion }) => verb === 'list' && resourceVersion === '0'),
@@ -359,7 +359,7 @@ export class Play implements Scene {
     return [...this.#steps, step]
   }
 
-  #stretch(): Stretch {
+  #phase(): Phase {
     const { from, beganMs, isAtRest, silenceMs } = this.#open
     return { ...this.recorder.since(from), isAtRest, silenceMs, ms: performance.now() - beganMs }
   }
@@ -368,8 +368,8 @@ export class Play implements Scene {
     return { from: this.recorder.position, beganMs: performance.now(), isAtRest: true, silenceMs: 0 }
   }
 
-  #runOf(steps: readonly PlayedStep[]): Run {
-    const { plan, omitted, patienceMs, isPatient } = this.#part
+  #runOf(steps: readonly RecordedStep[]): Run {
+    const { plan, omitted, patienceMs, isPatient } = this.#spec
     const { fired, deposed } = this
     return {
       ...(plan && { plan }),

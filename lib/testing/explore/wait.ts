@@ -4,11 +4,11 @@
 // renew a time are no movement.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isBackground, type PlayedStep } from '../../proof/explore/index.js'
+import { isBackground, type RecordedStep } from '../../proof/explore/index.js'
 import type { RunningCluster } from '../start-cluster.js'
 import type { Position, Recorder } from './recorder.js'
 
-export interface Scene {
+export interface RunState {
   readonly cluster: RunningCluster
   readonly recorder: Recorder
   readonly signal: AbortSignal
@@ -28,7 +28,7 @@ export interface Wait {
   /** Any write or command breaks the quiet, also one that fails, changes nothing or is repeated. */
   readonly countsRequests?: boolean
   /** The same step in the reference, by which too much movement is measured. */
-  readonly usual?: PlayedStep | undefined
+  readonly usual?: RecordedStep | undefined
 }
 
 export interface Waited {
@@ -45,20 +45,20 @@ const updatesUnreadMax = 2
 /** Shorter ones are the gaps of ordinary work. */
 const silenceMsMin = 500
 
-export async function waitForRest(scene: Scene, wait: Wait): Promise<Waited> {
-  const { recorder, signal } = scene
+export async function waitUntilQuiet(state: RunState, wait: Wait): Promise<Waited> {
+  const { recorder, signal } = state
   const beganMs = performance.now()
-  const movement = new Movement(scene, wait.countsRequests === true)
+  const movement = new Movement(state, wait.countsRequests === true)
   const silences: number[] = []
   let quietSinceMs: number | undefined
   // While nothing is asked or changed the cluster stays settled. That is checked again only before the wait ends.
   for (let isKnownQuiet = false; ; ) {
     const lookedMs = performance.now()
     const isChecked: boolean = !isKnownQuiet
-    const isSettled: boolean = isKnownQuiet || (await settled(scene))
+    const isSettled: boolean = isKnownQuiet || (await settled(state))
     const before = recorder.position
     await recorder.pull()
-    const hasReacted = await scene.react()
+    const hasReacted = await state.react()
     const nowMs = performance.now()
     if (movement.look(nowMs) || hasReacted) {
       if (quietSinceMs !== undefined && !hasReacted && lookedMs - quietSinceMs >= silenceMsMin) silences.push(nowMs - quietSinceMs)
@@ -76,7 +76,7 @@ export async function waitForRest(scene: Scene, wait: Wait): Promise<Waited> {
   }
 }
 
-const settled = ({ cluster, signal }: Scene): Promise<boolean> =>
+const settled = ({ cluster, signal }: RunState): Promise<boolean> =>
   cluster.settled({ quietMs: settleQuietMs, timeoutMs: settleTimeoutMs, signal }).then(
     () => true,
     error => (error.name === 'TimeoutError' && !signal.aborted ? false : Promise.reject(error))
@@ -84,7 +84,7 @@ const settled = ({ cluster, signal }: Scene): Promise<boolean> =>
 
 /** Whether anything that counts has changed since the last look, and how much has since the first. */
 class Movement {
-  readonly #scene: Scene
+  readonly #state: RunState
   readonly #countsRequests: boolean
   readonly #commands = new Set<string>()
   #seen: Position
@@ -97,10 +97,10 @@ class Movement {
   #updates = 0
   #hasAsked = false
 
-  constructor(scene: Scene, countsRequests: boolean) {
+  constructor(state: RunState, countsRequests: boolean) {
     this.#countsRequests = countsRequests
-    this.#scene = scene
-    this.#seen = scene.recorder.position
+    this.#state = state
+    this.#seen = state.recorder.position
     this.#askedAtMove = this.#seen.asked
   }
 
@@ -110,7 +110,7 @@ class Movement {
   }
 
   look(nowMs: number): boolean {
-    const { recorder } = this.#scene
+    const { recorder } = this.#state
     const { changes, commands, requests } = recorder.since(this.#seen)
     this.#hasAsked = recorder.asked.slice(this.#seen.asked).some(entry => !isBackground(entry))
     this.#seen = recorder.position
@@ -121,7 +121,7 @@ class Movement {
     const isPlain = isAsking || this.#commands.size > known || changes.some(({ type }) => type !== 'updated')
     if (!isPlain && changes.length === 0) return false
     // Reading the state costs more than all else here, and only writes that go on need it.
-    const text = isPlain || ++this.#updates < updatesUnreadMax ? undefined : this.#scene.stateText()
+    const text = isPlain || ++this.#updates < updatesUnreadMax ? undefined : this.#state.stateText()
     if (text !== undefined && text === this.#text) return false
     this.#text = text
     this.#askedAtMove = this.#seen.asked
@@ -132,7 +132,7 @@ class Movement {
   }
 
   /** Time alone would not do, since a busy machine stretches it: the operator must also have written far more than it usually does. */
-  isEndless(usual: PlayedStep | undefined): boolean {
+  isEndless(usual: RecordedStep | undefined): boolean {
     if (usual === undefined) return this.#writes > 1_000 || (this.#writes > 20 && this.#busyMs > 45_000)
     const writes = usual.requests.filter(({ changed }) => changed).length
     return (this.#writes > 10 * writes + 200 && this.#busyMs > 5_000) || (this.#writes > 3 * writes + 10 && this.#busyMs > 20_000)
