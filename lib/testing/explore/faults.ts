@@ -7,6 +7,8 @@ import type { KubernetesObject } from '../client.js'
 import type { RuleHandle } from '../rule-handle.js'
 import { foreground, type Runner } from './runner.js'
 import { deleteIfThere } from './script.js'
+import { waitUntilIdle } from './step-waits.js'
+import { waitUntilQuiet } from './wait.js'
 
 type RunFault = (runner: Runner, plan: Plan) => Promise<unknown>
 type Rule = Parameters<ChaosMethods['api']>[0]
@@ -99,7 +101,7 @@ async function late(runner: Runner, plan: Plan): Promise<void> {
     })
   }
   await runner.begin()
-  await runner.waitUntilIdle(oldViewMs)
+  await waitUntilIdle(runner, oldViewMs)
   await hold?.heal()
   if (hold !== undefined && hasChanged(runner, plan.resource, began.revision)) runner.fire(began.revision, began.atMs)
   await runner.finish()
@@ -117,14 +119,14 @@ async function unheard(runner: Runner, plan: Plan, end: () => Promise<void>): Pr
   const { revision } = runner.recorder
   const atMs = Date.now()
   await runner.begin()
-  await runner.waitUntilIdle()
+  await waitUntilIdle(runner)
   // A step that needs the operator, as one with a webhook does, cannot be missed.
-  const isMissed = hasChanged(runner, plan.resource, revision) && !(plan.skips && runner.isApplying)
+  const isMissed = hasChanged(runner, plan.resource, revision) && !(plan.skips && runner.record.isApplying)
   if (isMissed) runner.fire(revision, atMs)
   if (isMissed && plan.skips) {
     runner.skip()
     await runner.begin()
-    await runner.waitUntilIdle()
+    await waitUntilIdle(runner)
   }
   await end()
   await runner.finish()
@@ -134,7 +136,7 @@ async function gap(runner: Runner, plan: Plan): Promise<void> {
   const resource = plan.resource ?? foreground
   const rule = await addRule(runner, { resource, watch: 'gap' })
   await unheard(runner, plan, async () => {
-    await runner.operator.expectWatches(plan.resource === undefined ? runner.watched : plan.resource.split(','))
+    await runner.operator.expectWatches(plan.resource === undefined ? runner.record.watched : plan.resource.split(','))
     // A client that asks for its old version again must get 410 again.
     await addRule(runner, { resource, watch: 'expire', before: runner.recorder.revision })
     await rule.heal()
@@ -148,10 +150,10 @@ async function down(runner: Runner, plan: Plan): Promise<void> {
 
 async function breakWatches(runner: Runner, plan: Plan): Promise<void> {
   const how = plan.how ?? 'end'
-  if (how !== 'silence') await runner.operator.expectWatches(runner.watched)
+  if (how !== 'silence') await runner.operator.expectWatches(runner.record.watched)
   const rule = await addRule(runner, { resource: foreground, watch: how })
   const end = async (): Promise<void> => {
-    await runner.operator.expectWatches(runner.watched)
+    await runner.operator.expectWatches(runner.record.watched)
     await rule.heal()
   }
   if (how === 'silence') return unheard(runner, plan, end)
@@ -186,7 +188,7 @@ function oldList(runner: Runner, plan: Plan): Promise<void> {
     }
     if (plan.wakes) await duringNextWrite(runner, catchUp)
     await runner.operator.start()
-    await runner.waitUntilIdle(oldViewMs)
+    await waitUntilIdle(runner, oldViewMs)
     await catchUp()
     if ((await old.hits()) > 0) runner.fire(revision, atMs)
   })
@@ -218,16 +220,17 @@ async function leader(runner: Runner): Promise<void> {
   const cut = await runner.cluster.chaos.api({ user: old.user, resource: 'leases', fail: 500 })
   await operator.start(standby)
   const taken = () => recorder.history.find(({ user, resource, changed }) => user === standby.user && resource === 'leases' && changed)
-  await runner.until(() => taken() !== undefined || operator.exits.some(({ user }) => user === standby.user), leaseMsMax)
+  const isOver = () => taken() !== undefined || operator.exits.some(({ user }) => user === standby.user)
+  await waitUntilQuiet(runner, { isOver, limitMs: leaseMsMax })
   const revision = taken()?.revision
   // An exit of the old leader is right from the moment at which it is cut off.
-  runner.deposed = { user: old.user, revision: revision ?? Number.MAX_SAFE_INTEGER }
+  runner.record.deposed = { user: old.user, revision: revision ?? Number.MAX_SAFE_INTEGER }
   if (revision === undefined) return
   runner.fire(began.revision, began.atMs)
-  await runner.waitUntilIdle()
+  await waitUntilIdle(runner)
   if (old.pid !== undefined) standby.pause()
   await runner.begin()
-  await runner.until(quietMs => quietMs >= catchUpMs, headStartMs)
+  await waitUntilQuiet(runner, { isOver: quietMs => quietMs >= catchUpMs, limitMs: headStartMs })
   standby.resume()
   await runner.finish()
   await operator.kill(old)

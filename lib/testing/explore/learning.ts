@@ -5,7 +5,8 @@ import { formatDuration } from '../../runtime/std/index.js'
 import { ExploreError } from './explore-error.js'
 import type { SearchOptions } from './options.js'
 import type { Pool } from './pool.js'
-import { hasActed, lateWritesMax, type RunSpec } from './runner.js'
+import { hasActed, type RunSpec } from './run-record.js'
+import { lateWritesMax } from './step-waits.js'
 import type { RunResult } from './worker.js'
 
 export interface Learned {

@@ -2,7 +2,7 @@
 
 import { Rights, type RightsReport } from '../../proof/explore/index.js'
 import type { SearchOptions } from './options.js'
-import type { RunSpec } from './runner.js'
+import type { RunSpec } from './run-record.js'
 import { type RunResult, Worker } from './worker.js'
 
 export type Urgency = 'first' | 'in-turn' | 'last'

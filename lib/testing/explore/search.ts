@@ -5,7 +5,8 @@ import { alarmsOf, type Finding, type Plan, type PlanKind, patienceFor, type Run
 import type { LateWrite, Learned } from './learning.js'
 import type { PlanResult, SearchOptions } from './options.js'
 import type { Pool, Urgency } from './pool.js'
-import { lateWritesMax, type RunSpec } from './runner.js'
+import type { RunSpec } from './run-record.js'
+import { lateWritesMax } from './step-waits.js'
 import { type TrialRunner, Trials } from './trials.js'
 import type { RunResult } from './worker.js'
 

@@ -13,7 +13,7 @@ import {
   type Trial
 } from '../../proof/explore/index.js'
 import type { Learned } from './learning.js'
-import type { RunSpec } from './runner.js'
+import type { RunSpec } from './run-record.js'
 
 export interface TrialRunner {
   /** Ahead of all plans that have not begun. */

@@ -8,7 +8,8 @@ import { type RunningCluster, type StartOptions, startCluster } from '../start-c
 import { faults } from './faults.js'
 import type { SearchOptions } from './options.js'
 import { type Baseline, baselineOf, Recorder } from './recorder.js'
-import { type RunEnvironment, Runner, type RunSpec } from './runner.js'
+import type { RunSpec } from './run-record.js'
+import { type RunEnvironment, Runner } from './runner.js'
 
 export interface RunResult {
   readonly run: Run
@@ -76,7 +77,7 @@ export class Worker implements RunEnvironment {
       const fixedPorts = spec.reference === undefined ? this.operator.fixedPorts() : []
       return { run: runner.run, asked: recorder.asked, lateWrites: runner.lateWrites, fixedPorts }
     } finally {
-      this.isSpent = runner.isApplying
+      this.isSpent = runner.record.isApplying
       await Promise.all([this.operator.kill(), this.#standby?.kill()])
     }
   }
@@ -107,6 +108,6 @@ async function runSteps(runner: Runner, { plan }: RunSpec): Promise<void> {
   while (runner.next !== undefined && runner.next !== plan?.step) await runNext()
   if (plan === undefined || runner.next === undefined) return
   await faults[plan.kind](runner, plan)
-  if (runner.fired === undefined || plan.lastStep === undefined) return
+  if (runner.record.fired === undefined || plan.lastStep === undefined) return
   while (runner.next !== undefined && !runner.revisions.has(plan.lastStep)) await runNext()
 }
