@@ -36,7 +36,7 @@ export async function kubeconfigFor(
   return path
 }
 
-const forms = "an account is a service account as 'namespace/name', or { user, groups, namespace }"
+const forms = "an account must be a service account as 'namespace/name', or { user, groups, namespace }"
 
 function serviceAccount(text: string): Exclude<Account, string> {
   const [, namespace, name] = /^([a-z0-9-]+)\/([a-z0-9.-]+)$/.exec(text) ?? /^system:serviceaccount:([^:]+):([^:]+)$/.exec(text) ?? []

@@ -95,6 +95,6 @@ export const changesOf = ({ changes }: PastReply): StoredChange<KubernetesObject
   })
 
 function textOf(violations: readonly Violation[], changes: number): string {
-  if (violations.length === 0) return `all promises were kept in ${changes} changes`
+  if (violations.length === 0) return `all guarantees held across ${changes} changes`
   return violations.map(({ guarantee, excerpt }) => `broken: ${guarantee}\n${excerpt.replaceAll(/^/gm, '    ')}`).join('\n')
 }

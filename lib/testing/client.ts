@@ -54,7 +54,7 @@ export class ApiError extends Error {
   readonly body: unknown
 
   constructor(status: number, body: any) {
-    super(body?.message ?? `the API answered ${status}`)
+    super(body?.message ?? `the API returned ${status}`)
     this.status = status
     this.reason = body?.reason ?? 'Unknown'
     this.body = body
@@ -155,8 +155,8 @@ export class Client {
         }
       }
       if (performance.now() >= untilMs) {
-        const how = last === undefined ? 'there is none' : JSON.stringify(last.status ?? last)
-        throw new Error(`${kind} ${metadata.name} is not as wanted after ${timeoutMs / 1_000} s: ${how}`)
+        const how = last === undefined ? 'it does not exist' : JSON.stringify(last.status ?? last)
+        throw new Error(`${kind} ${metadata.name} did not meet the condition within ${timeoutMs / 1_000} s: ${how}`)
       }
       await sleep(retryMs)
     }
@@ -255,7 +255,7 @@ export class Client {
         clearTimeout(timer)
         resolve(response)
       })
-      const timer = setTimeout(() => request.destroy(new Error(`${method} ${path}: no answer in ${answerTimeoutMs} ms`)), answerTimeoutMs)
+      const timer = setTimeout(() => request.destroy(new Error(`${method} ${path}: no response in ${answerTimeoutMs} ms`)), answerTimeoutMs)
       request.on('error', error => {
         clearTimeout(timer)
         reject(error)
@@ -294,7 +294,7 @@ export class Client {
 }
 
 function nameIn({ kind, metadata }: ObjectReference): string {
-  if (metadata?.name === undefined) throw new TypeError(`which ${kind}? metadata.name is missing`)
+  if (metadata?.name === undefined) throw new TypeError(`metadata.name is missing from the ${kind}`)
   return metadata.name
 }
 

@@ -25,7 +25,7 @@ export function manifestFilesIn(option: string, paths: string | readonly string[
   try {
     return [paths].flat().flatMap(path => {
       const files = filesAt(path, depthMax, customize)
-      if (files.every(({ objects }) => objects.length === 0)) throw new Error(`there is nothing in ${path}`)
+      if (files.every(({ objects }) => objects.length === 0)) throw new Error(`no manifests found in ${path}`)
       return files
     })
   } catch (error) {
@@ -35,9 +35,9 @@ export function manifestFilesIn(option: string, paths: string | readonly string[
 
 function filesAt(path: string, depthLeft: number, customize: Customize | undefined): readonly ManifestFile[] {
   const found = fs.statSync(path, { throwIfNoEntry: false })
-  if (found === undefined) throw new Error(`there is no ${path} in ${process.cwd()}`)
+  if (found === undefined) throw new Error(`${path} not found in ${process.cwd()}`)
   // Each cluster of an exploration reads it anew, and a pipe can be read once.
-  if (!found.isDirectory() && !found.isFile()) throw new Error(`${path} is no regular file: save the manifests in one`)
+  if (!found.isDirectory() && !found.isFile()) throw new Error(`${path} is not a regular file: save the manifests to a file first`)
   if (found.isFile())
     return kustomizations.includes(basename(path)) ? listedBy(path, depthLeft, customize) : [{ path, objects: readObjects(path) }]
   const names = fs
@@ -46,7 +46,7 @@ function filesAt(path: string, depthLeft: number, customize: Customize | undefin
     .sort()
   const kustomization = kustomizations.find(name => names.includes(name))
   if (kustomization !== undefined) return listedBy(join(path, kustomization), depthLeft, customize)
-  if (names.includes('Chart.yaml')) throw new Error(`${path} is a Helm chart: give the file that \`helm template --include-crds\` writes`)
+  if (names.includes('Chart.yaml')) throw new Error(`${path} is a Helm chart: pass the output of \`helm template --include-crds\``)
   const files = names.filter(name => /\.(ya?ml|json)$/i.test(name))
   const isFolder = (name: string): boolean => name !== 'node_modules' && fs.lstatSync(join(path, name)).isDirectory()
   const taken = files.length > 0 || depthLeft === 0 ? files : names.filter(isFolder)
@@ -54,12 +54,12 @@ function filesAt(path: string, depthLeft: number, customize: Customize | undefin
 }
 
 function listedBy(path: string, depthLeft: number, customize: Customize | undefined): readonly ManifestFile[] {
-  if (depthLeft <= 0) throw new Error(`${dirname(path)}: too many kustomizations within each other`)
+  if (depthLeft <= 0) throw new Error(`${dirname(path)}: kustomizations are nested too deeply`)
   return documentsOf(path).flatMap(kustomization => {
     const listed: readonly string[] = [kustomization.bases ?? [], kustomization.resources ?? []].flat().map(String)
     const remote = listed.find(resource => /^(\w+:\/\/|git@|github\.com\/)/.test(resource))
     if (remote !== undefined)
-      throw new Error(`${path} lists ${remote}, which is not fetched: give the file that \`kustomize build\` writes`)
+      throw new Error(`${path} lists ${remote}, which kabuki does not download: pass the output of \`kustomize build\``)
     const files = listed.flatMap(resource => filesAt(join(dirname(path), resource), depthLeft - 1, customize))
     return customize?.(files, kustomization, path) ?? files
   })
@@ -71,7 +71,7 @@ const readObjects = (file: string): readonly KubernetesObject[] => objectsIn(doc
 export function manifestOf(source: string, value: unknown): KubernetesObject {
   const object = value as KubernetesObject | null
   if (typeof object?.kind !== 'string' || typeof object.apiVersion !== 'string')
-    throw new Error(`${source}: an object without apiVersion or kind`)
+    throw new Error(`${source}: an object has no apiVersion or kind`)
   const { uid: _, resourceVersion: __, managedFields: ___, creationTimestamp: ____, ...metadata } = object.metadata ?? {}
   return { ...object, metadata }
 }

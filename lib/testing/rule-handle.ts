@@ -35,9 +35,9 @@ export class RuleHandle {
   async held(count = 1, { timeoutMs = heldTimeoutMs }: { readonly timeoutMs?: number } = {}): Promise<void> {
     for (const untilMs = performance.now() + timeoutMs; ; await sleep(lookMs)) {
       const { text, hits = 0, held = 0, endedMs } = await this.#record()
-      if (endedMs !== undefined) throw new Error(`${this.id} has ended, and holds nothing`)
+      if (endedMs !== undefined) throw new Error(`${this.id} has ended and no longer holds anything`)
       if (held >= count) return
-      const fired = hits === 0 ? 'it never fired' : `its hits: ${hits}`
+      const fired = hits === 0 ? 'it never fired' : `hits so far: ${hits}`
       if (performance.now() >= untilMs)
         throw new Error(`${this.id} (${text}) holds ${held} of ${count} after ${timeoutMs / 1_000} s; ${fired}`)
     }
@@ -56,7 +56,7 @@ export class RuleHandle {
   async #record(): Promise<FaultRecord> {
     const { faults, ended } = await this.#rules.list()
     const record = [...ended, ...faults].findLast(({ id }) => id === this.id)
-    if (record === undefined) throw new Error(`${this.id} ended so long ago that the cluster has forgotten it`)
+    if (record === undefined) throw new Error(`${this.id} has ended and is no longer in the list of recent faults`)
     return record
   }
 }

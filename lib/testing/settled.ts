@@ -23,8 +23,8 @@ export async function settled(
   programs: () => SettleParams['programs'],
   { quietMs = 100, timeoutMs = 30_000, skipWaits = true, signal }: SettledOptions
 ): Promise<number> {
-  if (!(quietMs >= 0 && quietMs <= quietMsMax)) throw new RangeError(`quietMs lies between 0 and ${quietMsMax}, and is not ${quietMs}`)
-  if (!(timeoutMs >= 0)) throw new RangeError(`timeoutMs is a number of milliseconds, not ${timeoutMs}`)
+  if (!(quietMs >= 0 && quietMs <= quietMsMax)) throw new RangeError(`quietMs must be between 0 and ${quietMsMax}, not ${quietMs}`)
+  if (!(timeoutMs >= 0)) throw new RangeError(`timeoutMs must be a number of milliseconds, not ${timeoutMs}`)
   for (const untilMs = performance.now() + timeoutMs; ; ) {
     signal?.throwIfAborted()
     const forMs = Math.min(questionMs, untilMs - performance.now())

@@ -239,7 +239,7 @@ export async function startCluster({ crds = [], ...options }: StartOptions = {})
     child.once('error', error => resolve(JSON.stringify({ error: error.message })))
     void ended.then(() => resolve(text))
   })
-  const told: Told = line === '' ? { error: errors.trim() || 'the cluster’s process ended at once' } : JSON.parse(line)
+  const told: Told = line === '' ? { error: errors.trim() || 'its process exited immediately' } : JSON.parse(line)
   if (told.error !== undefined) {
     await ended
     throw new Error(`the cluster did not start: ${told.error}`)

@@ -41,7 +41,7 @@ t.test('the bundled command fills in {port}, and shows the last words of an oper
   const words = ['steps', ...quick, '--', 'sh', '-c', 'echo "listening on $0"; exit 3', '{port}']
   const { code, stderr } = await explore(project(t), ...words)
   t.equal(code, 2)
-  t.match(stderr, /ended with code 3 as it started.*\| listening on \d{5}/s)
+  t.match(stderr, /exited with code 3 at startup.*\| listening on \d{5}/s)
 })
 
 t.test('a wrong command line ends with 2, since 1 means findings', async t => {
@@ -56,7 +56,7 @@ t.test('a wrong command line ends with 2, since 1 means findings', async t => {
 t.test('a time that ends before anything is learnt is no pass', async t => {
   const { code, stdout } = await explore(project(t), 'steps', ...quick, '--for', '1s', ...operator)
   t.equal(code, 2)
-  t.match(stdout, /^no verdict: it ended before it had learnt/m)
+  t.match(stdout, /^no verdict: stopped before learning/m)
 })
 
 t.test('a finding has its files, its line plays it again, and it can be accepted', { skip }, async t => {
@@ -106,7 +106,10 @@ t.test('what does not work without a fault is said, with what to try', { skip },
     [['typo.yaml', ...quick, ...operator], /step typo failed.*greting/s],
     [['other.yaml', ...quick, ...operator], /changes nothing in any step.*sites\.example\.com/s],
     [['steps', ...quick, '--', 'node', 'idle.mjs'], /in case it polls.*changes nothing in any step.*sites\.example\.com in default/s],
-    [['steps/1-create.yaml', ...quick, '--', 'node', 'fickle.mjs'], /Looking for the reason.* 4 runs without any fault do not end alike/s],
+    [
+      ['steps/1-create.yaml', ...quick, '--', 'node', 'fickle.mjs'],
+      /Looking for the reason.* 4 runs without faults ended in different states/s
+    ],
     [['typo.mjs', ...operator], /exports step; /]
   ]
   for (const [words, said] of cases) {
@@ -124,7 +127,7 @@ t.test('Ctrl-C reports what was found, and leaves no operator', { skip }, async 
   child.stderr.on('data', () => /^found: /m.test(output.stderr) && !child.killed && child.kill('SIGINT'))
   const { code, stdout } = await ended
   t.equal(code, 1)
-  t.match(stdout, /^FINDING 1 .*not played.*Interrupted\./ms)
+  t.match(stdout, /^FINDING 1 .*not run.*Interrupted\./ms)
   const lives = (pid: string): boolean => {
     try {
       return process.kill(Number(pid), 0)

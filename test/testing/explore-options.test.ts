@@ -4,7 +4,7 @@ import t from 'tap'
 import { explore } from '../../lib/testing/explore/index.js'
 
 const refused: [options: object, message: RegExp][] = [
-  [{ plan: 'kill:*' }, /there is no option plan;/],
+  [{ plan: 'kill:*' }, /unknown option plan;/],
   [{ command: 'manager' }, /command must be the program and its arguments/],
   [{ ignore: 'Site' }, /ignore and plans must be arrays of strings/],
   [{ ignore: [''] }, /hides every difference/],

@@ -65,27 +65,27 @@ t.test('bad input is a report without a verdict, which names the place', async t
   })
   const at = (name: string): string => join(folder, name)
   const cases: [object, RegExp][] = [
-    [{ steps: at('absent') }, /^there is no .*absent/],
+    [{ steps: at('absent') }, /absent not found/],
     [{ steps: at('broken.yaml') }, /broken\.yaml: .*line 1/],
-    [{ steps: at('words.yaml') }, /words\.yaml: it is no object/],
-    [{ steps: at('kindless.yaml') }, /kindless\.yaml: its object 2 has no kind/],
+    [{ steps: at('words.yaml') }, /words\.yaml: it is not a Kubernetes object/],
+    [{ steps: at('kindless.yaml') }, /kindless\.yaml: object 2 has no kind/],
     [{ steps: at('generated.yaml') }, /has no metadata\.name/],
     [{ steps: at('unnamed.yaml') }, /has no metadata\.name/],
     [{ steps: at('number.yaml') }, /put it in quotes/],
     [{ steps: at('many.yaml') }, /51 steps; at most 50/],
     [{ steps: at('patched') }, /has namespace.*kubectl kustomize/],
-    [{ steps: at('scripted') }, /for a module, name its file/],
+    [{ steps: at('scripted') }, /to use a module, pass its file/],
     [{ steps: [] }, /nothing to apply/],
     [{ steps: [{ name: 'a', do() {} }] }, /^step 1 must be/],
     [{ accept: at('accepted.txt') }, /accepted\.txt:3: /],
-    [{ accept: at('absent') }, /there is no file/],
+    [{ accept: at('absent') }, /^file .*absent not found/],
     [{ out: at('good.yaml') }, /cannot be written/],
     [{ command: 'node operator.mjs' }, /array of strings/],
-    [{ command: ['./absent'] }, /no program \.\/absent/],
-    [{ crds: at('absent') }, /^crds: there is no/],
+    [{ command: ['./absent'] }, /program \.\/absent not found/],
+    [{ crds: at('absent') }, /^crds: .*absent not found/],
     [{ always: () => '' }, /objects of functions/],
     [{ forMs: '5m' }, /numbers above 0/],
-    [{ for: 5 }, /no option for;/]
+    [{ for: 5 }, /unknown option for;/]
   ]
   for (const [options, message] of cases) {
     const report = await explore({ steps: at('good.yaml'), command: ['true'], ...options })

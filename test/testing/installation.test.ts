@@ -199,21 +199,21 @@ t.test('a custom kind is not the built-in kind of its name', async t => {
 
 t.test('what is refused', async t => {
   for (const [options, why] of [
-    [{ rbac: 'none' }, /^rbac: there is no .*none in /],
+    [{ rbac: 'none' }, /^rbac: .*none not found in /],
     [{ rbac: 'bare/config/crd' }, /^rbac: there is no Role, ClusterRole or binding in .*crd$/],
     [{ rbac: [] }, /^rbac: there is no Role/],
     [{ crds: 'bare/config/rbac' }, /^crds: there is no CustomResourceDefinition in /],
     [{ webhooks: 'bare/config/rbac' }, /^webhooks: there is no webhook configuration in /],
     [{ crds: 'chart' }, /is a Helm chart: .*helm template/],
-    [{ crds: 'remote' }, /not fetched: .*kustomize build/],
-    [{ crds: 'unpatched' }, /^crds: there is no patch none.yaml/],
+    [{ crds: 'remote' }, /does not download: .*kustomize build/],
+    [{ crds: 'unpatched' }, /^crds: patch none.yaml not found/],
     [{ crds: 'aimless' }, /^crds: a patch in .*aimless needs a target/],
-    [{ rbac: 'nameless.yaml' }, /nameless.yaml: a Role without metadata.name/],
-    [{ rbac: 'lower-case.yaml' }, /lower-case.yaml: there is no kind Rolebinding: write RoleBinding/],
-    [{ crds: ['/dev/null'] }, /^crds: .dev.null is no regular file: /],
+    [{ rbac: 'nameless.yaml' }, /nameless.yaml: a Role has no metadata.name/],
+    [{ rbac: 'lower-case.yaml' }, /lower-case.yaml: unknown kind Rolebinding: did you mean RoleBinding/],
+    [{ crds: ['/dev/null'] }, /^crds: .dev.null is not a regular file: /],
     [{ rbac: [object('RoleBinding', 'a', 'b', { subjects: { kind: 'User' } })] }, /^rbac: RoleBinding a: subjects must be a list/],
-    [{ rbac: [null] }, /^rbac: an object without apiVersion or kind/],
-    [{ namespace: 'A b' }, /no name of a namespace/]
+    [{ rbac: [null] }, /^rbac: an object has no apiVersion or kind/],
+    [{ namespace: 'A b' }, /not a valid namespace name/]
   ] as const)
     t.throws(() => read(options), why, JSON.stringify(options))
 })

@@ -106,7 +106,7 @@ function alarmOf({ step, phase, fault }: StepContext, symptoms: [Symptom, ...Sym
   const [{ oracle, id, title, rank, excuse }] = symptoms
   const alarm = { oracle, key: id, title, step: step.name, symptoms, isNote: excuse !== undefined, isBeforeFault: fault === undefined }
   if (phase === step || ranks.indexOf(rank) <= ranks.indexOf('deaf')) return alarm
-  return { ...alarm, oracle: 'restart', title: `A restart at rest changes something: ${title}` }
+  return { ...alarm, oracle: 'restart', title: `Restarting the idle operator changes the state: ${title}` }
 }
 
 const byRank = (a: Symptom, b: Symptom): number => ranks.indexOf(a.rank) - ranks.indexOf(b.rank) || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0)

@@ -136,7 +136,7 @@ function findingOf(reference: Reference, group: readonly Sighting[], played: rea
   const isSlow = ({ run }: Sighting): boolean =>
     played.some(other => other.plan?.id === run.plan?.id && other.steps.some(({ silenceMs }) => silenceMs > run.patienceMs))
   const once = group.find(isSure) ?? (group.some(isSlow) ? undefined : group[0])
-  return once && { ...as('note', once, !once.alarm.isBeforeFault), why: 'It did not repeat when it was played again.' }
+  return once && { ...as('note', once, !once.alarm.isBeforeFault), why: 'It did not happen again when the run was repeated.' }
 }
 
 const isOfState = ({ symptoms }: Alarm): boolean => symptoms.some(({ oracle }) => ['state', 'left-over', 'finalizer'].includes(oracle))

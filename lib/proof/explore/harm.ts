@@ -42,7 +42,7 @@ function keepsFailing(reading: Reading, { requests }: Phase): string | undefined
 export const didIt = (reading: Reading, write: HistoryEntry | undefined): string | undefined => write && reading.textOf(write)
 
 export const neverCame = (reading: Reading, write: HistoryEntry | undefined): string | undefined =>
-  write && `${reading.textOf(write)} never came`
+  write && `missing write: ${reading.textOf(write)}`
 
 /** The operator's last write in the stretch that gave the field this value. Being made without a field sets nothing. */
 function writeThatSet(reading: Reading, phase: Phase, key: string, path: string, value: string | undefined): HistoryEntry | undefined {

@@ -28,12 +28,12 @@ const findingCase = (finding: ReportedFinding, result: TestCase['result'], headi
 const skipped = {
   alarm: 'its alarm is part of a finding or a note',
   'not-fired': 'its fault did not fire',
-  'not-played': 'it was not played'
+  'not-played': 'it was not run'
 }
 
 function planCase({ id, outcome, tookMs, why }: ReportedPlan): TestCase {
   const attributes = { classname: 'explore.plans', name: id, time: tookMs / 1000 }
   if (outcome === 'passed') return { attributes, result: 'passed' }
-  if (outcome === 'undecided') return { attributes, result: 'error', message: why ?? 'it stayed undecided' }
+  if (outcome === 'undecided') return { attributes, result: 'error', message: why ?? 'its result is undecided' }
   return { attributes, result: 'skipped', message: skipped[outcome] }
 }

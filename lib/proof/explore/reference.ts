@@ -166,8 +166,8 @@ function factsOf(readings: readonly Reading[], isStrict: boolean): Map<Reading, 
     samples.forEach(({ reading, step }, at) => {
       const lacking = rare.filter(field => !fields[at]?.has(field)).map(field => `${field} is absent`)
       const facts = [...stateFacts(reading.state(step)), ...(isStrict ? [...lacking, ...effectFacts(reading, step)] : [])]
-      if (!step.isAtRest) facts.push('it does not come to rest')
-      if (step.refusal !== undefined) facts.push('the API refuses the step')
+      if (!step.isAtRest) facts.push('the cluster does not settle')
+      if (step.refusal !== undefined) facts.push('the API rejects the step')
       addTo(factsByRun, reading, [...new Set(facts)].map(fact => `after ${name}: ${reading.names.withoutSecrets(fact)}`).sort())
     })
   }
@@ -176,7 +176,7 @@ function factsOf(readings: readonly Reading[], isStrict: boolean): Map<Reading, 
 
 function stateFacts(state: State): string[] {
   return [...state].flatMap(([key, { objects, fields }]) => [
-    objects.length === 1 ? `${key} exists` : `there are ${objects.length} of ${key}`,
+    objects.length === 1 ? `${key} exists` : `${objects.length} objects match ${key}`,
     ...[...fields]
       .filter(([path, value]) => isVital(path, value) && !(key.startsWith('Secret ') && path.startsWith('.data')))
       .map(([path, value]) => `${key} ${path} is ${value}`)
@@ -190,7 +190,7 @@ function effectFacts(reading: Reading, step: RecordedStep): string[] {
   const brief = step.role === 'delete' ? [] : ended.filter(({ born, creation }) => born?.phase === step && creation !== undefined)
   return [
     ...older.map(({ key }) => `${older.filter(other => other.key === key).length} of ${key} deleted`),
-    ...brief.map(({ key }) => `${key} is made and deleted`),
+    ...brief.map(({ key }) => `${key} is created and deleted`),
     ...reading.commands(step).keys()
   ]
 }

@@ -14,7 +14,7 @@ export function reportText(report: Report): string {
   const { findings, unconfirmed, notes, accepted, notFound, plans, ended } = report
   const sections = [
     learntLines(report),
-    ended === 'listed' ? ['Plans, in the order of playing', ...plans.map(({ id }) => `  ${id}`)] : [],
+    ended === 'listed' ? ['Plans, in the order they run', ...plans.map(({ id }) => `  ${id}`)] : [],
     ...rightsSections(report),
     list('Plans whose fault did not fire', idsOf(plans, 'not-fired')),
     list('Undecided plans', plans.filter(({ outcome }) => outcome === 'undecided').map(withReason)),
@@ -41,7 +41,7 @@ const unbroken = (name: string, text: string | undefined): string[] => (text ===
 
 function list(heading: string, items: readonly string[]): string[] {
   if (items.length === 0) return []
-  const more = items.length > listedMax ? [`  and ${items.length - listedMax} more, which -o json has`] : []
+  const more = items.length > listedMax ? [`  and ${items.length - listedMax} more (see -o json)`] : []
   return [heading, ...items.slice(0, listedMax).flatMap(item => hanging('  ', item, 4)), ...more]
 }
 
@@ -53,22 +53,19 @@ const withReason = ({ id, why }: ReportedPlan): string => (why === undefined ? i
 function learntLines({ steps, references, masks }: Report): string[] {
   if (references === 0) return []
   const agreed = `${references} runs without faults agree`
-  const masked = masks.length === 0 ? [`${agreed}. Nothing is masked.`] : list(`${agreed}. These differ by chance and are masked:`, masks)
+  const masked = masks.length === 0 ? [`${agreed}. Nothing is masked.`] : list(`${agreed}. These values vary and are masked:`, masks)
   return [listed('Steps: ', steps, width), ...masked]
 }
 
 function rightsSections({ rights, plans }: Report): string[][] {
   if (rights === undefined) return []
   const lacked = rights.lacked.map(({ verb, resource, namespace, plan }) => {
-    return `${verb} ${resource}${namespace === '' ? '' : ` in ${namespace}`}, ${plan === undefined ? 'without any fault' : `under ${plan}`}`
+    return `${verb} ${resource}${namespace === '' ? '' : ` in ${namespace}`}, ${plan === undefined ? 'even without faults' : `in plan ${plan}`}`
   })
   const unused = rights.unused.map(({ role, resource, verbs }) => `${role}: ${verbs.join(', ')} ${resource}`)
   return [
-    lacked.length === 0 ? ['The operator lacked no right.'] : list('Rights that the operator lacked', lacked),
-    list(
-      `Rights that it never used${plans.some(({ outcome }) => outcome === 'not-played') ? ' in the plans that were played' : ''}`,
-      unused
-    )
+    lacked.length === 0 ? ['The operator had all the permissions it needed.'] : list('Missing permissions', lacked),
+    list(`Unused permissions${plans.some(({ outcome }) => outcome === 'not-played') ? ' in the plans that ran' : ''}`, unused)
   ]
 }
 
@@ -76,7 +73,7 @@ export function findingLines(heading: string, finding: ReportedFinding): string[
   const { id, title, step, differences, harm, plan, log, trace, replay } = finding
   return [
     ...hanging(`${heading}  `, title),
-    ...field('fault', plan === undefined ? 'None is needed.' : `In step ${plan.step}, ${plan.fault}.`),
+    ...field('fault', plan === undefined ? 'None. This happens without a fault.' : `In step ${plan.step}, ${plan.fault}.`),
     ...field('why', plan?.why),
     ...field('harm', harm),
     ...field('after', `step ${step}`),
@@ -104,7 +101,7 @@ function repeatsOf({ plan, withFault, withoutFault, otherPlans, isMendedByRestar
   return [
     `In ${counts.filter(Boolean).join(', ')}.`,
     otherPlans.length > 0 && `${counted(otherPlans.length, 'other plan')} showed it too.`,
-    isMendedByRestart !== undefined && `A restart ${isMendedByRestart ? 'mends' : 'does not mend'} it.`
+    isMendedByRestart !== undefined && `A restart ${isMendedByRestart ? 'fixes' : 'does not fix'} it.`
   ]
     .filter(Boolean)
     .join(' ')
@@ -115,7 +112,7 @@ const outcomes: Readonly<Record<ReportedPlan['outcome'], string>> = {
   alarm: 'raised an alarm',
   'not-fired': 'did not fire',
   undecided: 'undecided',
-  'not-played': 'not played'
+  'not-played': 'not run'
 }
 
 function summaryLines(report: Report): string[] {
@@ -124,7 +121,8 @@ function summaryLines(report: Report): string[] {
     const { length } = plans.filter(plan => plan.outcome === outcome)
     return length === 0 ? [] : `${length} ${words}`
   })
-  const cut = ended === 'time' ? ['The time was up.'] : ended === 'interrupted' && report.result === 'failed' ? ['Interrupted.'] : []
+  const cut =
+    ended === 'time' ? ['The time limit was reached.'] : ended === 'interrupted' && report.result === 'failed' ? ['Interrupted.'] : []
   const played = ended === 'listed' || plans.length === 0 ? [] : [`${counted(plans.length, 'plan')}: ${counts.join(', ')}.`]
   return [...notices, [...played, ...cut].join(' '), leftOutOf(report), `${verdictOf(report)} (${formatDuration(tookMs)})`]
     .filter(text => text !== '')
@@ -139,14 +137,14 @@ function leftOutOf({ plans, ended }: Report): string {
     const [some, all] = [left, plans].map(those => those.filter(plan => kindOf(plan) === kind).length)
     return `${some} of ${all} ${kind}`
   })
-  return shares.length === 0 ? '' : `Not played: ${shares.join(', ')}.`
+  return shares.length === 0 ? '' : `Not run: ${shares.join(', ')}.`
 }
 
 function verdictOf({ result, ended, findings, accepted, doubts, plans }: Report): string {
   const beside = accepted.length === 0 ? '' : `, ${accepted.length} accepted`
   if (result === 'failed') return `FAILED: ${counted(findings.length, 'finding')}${beside}`
   if (result === 'error') return `no verdict: ${doubts.join('; ')}`
-  if (ended === 'listed') return `${counted(plans.length, 'plan')}; --plan ID plays one`
+  if (ended === 'listed') return `${counted(plans.length, 'plan')}; --plan ID runs one`
   const fired = plans.filter(hasFired).length
   return `passed: no findings${fired < plans.length ? ` in ${fired} of ${plans.length} plans` : ''}${beside}`
 }

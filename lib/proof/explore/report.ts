@@ -127,7 +127,7 @@ export function reportOf(explored: Explored, { accepted, asked, pointers }: Repo
     notFound: ended === 'done' && asked === 'all' ? accepted.filter(id => !found.has(id)) : [],
     ...{ plans, ...(rights && reference && { rights }), notices }
   } as const
-  const unlearnt = `it ended before it had learnt what the operator does${ended === 'time' ? '; give it a longer --for' : ''}`
+  const unlearnt = `stopped before learning what the operator does${ended === 'time' ? '; increase --for' : ''}`
   const doubts = reference === undefined ? [unlearnt] : doubtsOf(facts, asked)
   return { result: facts.findings.length > 0 ? 'failed' : doubts.length > 0 ? 'error' : 'passed', ...facts, doubts }
 }
@@ -143,10 +143,10 @@ function doubtsOf({ ended, plans, unconfirmed, accepted }: Omit<Report, 'result'
   const isTooFew = ended === 'time' && fired < needed
   const wantsNoFault = asked === 'some' && plans.length === 0 && ended === 'done'
   return [
-    ended === 'interrupted' && 'it was interrupted',
-    unconfirmed.length > 0 && `${counted(unconfirmed.length, 'alarm')} could not be played again in time`,
+    ended === 'interrupted' && 'the run was interrupted',
+    unconfirmed.length > 0 && `${counted(unconfirmed.length, 'alarm')} could not be confirmed in time`,
     undecided > 0 && `${counted(undecided, 'plan')} stayed undecided`,
-    isTooFew && `the time ended after ${fired} of ${counted(plans.length, 'plan')}, and a pass takes ${needed}; give it a longer --for`,
+    isTooFew && `time ran out after ${fired} of ${counted(plans.length, 'plan')}, and passing requires ${needed}; increase --for`,
     fired === 0 && !isTooFew && !wantsNoFault && 'no fault fired'
   ].filter(doubt => doubt !== false)
 }

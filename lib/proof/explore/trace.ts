@@ -101,7 +101,11 @@ const arrivalMs = ({ atMs, tookMs }: HistoryEntry): number => atMs - tookMs + Ma
 function messagesOf(entry: HistoryEntry, id: number, client: string, path: string, clock: Clock): TraceRecord[] {
   const { verb, code, changed, fault, atMs, tookMs } = entry
   const [sentUs, metUs, atUs] = [clock(atMs - tookMs), clock(arrivalMs(entry)), clock(atMs)]
-  const said = [code === 0 ? 'nothing' : code, changed ? 'stored' : 'nothing changed', ...(fault === undefined ? [] : ['by the fault'])]
+  const said = [
+    code === 0 ? 'no response' : code,
+    changed ? 'stored' : 'nothing changed',
+    ...(fault === undefined ? [] : ['hit by the fault'])
+  ]
   const request = { id, cause: 0, from: client, to: server, kind: 'ask', type: 'request', text: `${methods[verb] ?? 'DELETE'} ${path}` }
   const answer = { id: id + 1, cause: id, from: server, to: client, kind: 'answer', type: '', text: said.join(', ') }
   return [

@@ -87,7 +87,7 @@ class Explorer {
       pool.size = 1
       pool.spare = 0
       this.#setting.notice(
-        `The operator listens on port ${fixedPorts.join(' and ')}, so only one runs at a time. Give it {port} to explore faster.`
+        `The operator listens on port ${fixedPorts.join(' and ')}, so runs cannot overlap. Use {port} in its command to go faster.`
       )
     }
     let quietMs = Math.max(Math.min(firstQuietMs, patienceMs), silenceMs > marginMs ? silenceMs + marginMs : 0)
@@ -97,7 +97,7 @@ class Explorer {
       if (late === undefined) return
       this.search = undefined
       quietMs = Math.max(quietMs, late.silenceMs) + marginMs
-      const why = `the operator wrote ${Math.round(late.silenceMs / 1_000)} s after step ${late.step} seemed over`
+      const why = `the operator wrote ${Math.round(late.silenceMs / 1_000)} s after step ${late.step} seemed to be over`
       options.onProgress?.({ type: 'learning', runs: 0, why })
     }
   }
@@ -132,7 +132,7 @@ function plansFor(reference: Reference, patterns: readonly string[] | undefined)
   const near = plans.toSorted((a, b) => likeness(b) - likeness(a)).slice(0, suggestionsMax)
   throw new ExploreError(
     'no-such-plan',
-    `there is no plan ${unknown}`,
-    `--list shows all plans. The nearest are:\n${near.map(({ id }) => id).join('\n')}`
+    `unknown plan ${unknown}`,
+    `--list shows all plans. The closest matches are:\n${near.map(({ id }) => id).join('\n')}`
   )
 }

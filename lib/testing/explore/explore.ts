@@ -127,7 +127,7 @@ const joined = (given: RunOptions['crds'], found: readonly KubernetesObject[]): 
 /** Modules and tests are mostly JavaScript, where no compiler sees a misspelt option. */
 function refuseMalformed(options: ExploreOptions): void {
   const unknown = Object.keys(options).find(name => !optionNames.includes(name))
-  if (unknown !== undefined) throw new Error(`there is no option ${unknown}; there are ${optionNames.join(', ')}`)
+  if (unknown !== undefined) throw new Error(`unknown option ${unknown}; the options are ${optionNames.join(', ')}`)
   const { command, steps, setup, ignore = [], plans = [], always = {}, eventually = {}, env = {}, jobs = 1 } = options
   const all = (values: unknown, type: string): boolean =>
     typeof values === 'object' && values !== null && Object.values(values).every(one => typeof one === type)
@@ -140,11 +140,11 @@ function refuseMalformed(options: ExploreOptions): void {
     [areTexts(ignore) && areTexts(plans), 'ignore and plans must be arrays of strings'],
     [
       !areTexts(ignore) || ignore.every(one => /[^\s*]/.test(one)),
-      'a pattern of ignore must name something: this one hides every difference'
+      'an ignore pattern must not be empty or only *, because that hides every difference'
     ],
     [
       all(always, 'function') && all(eventually, 'function'),
-      'always and eventually must be objects of functions, each named by its promise'
+      'always and eventually must be objects of functions, keyed by the name of the invariant'
     ],
     [all(env, 'string'), 'env must be an object of strings'],
     [isLength(options.forMs) && isLength(options.patienceMs), 'forMs and patienceMs must be numbers above 0'],
@@ -159,13 +159,13 @@ export const jobsMax = 64
 /** An id on each line. `#` begins a comment, in which to say why. */
 function readAccepted(file: string): string[] {
   const stats = fs.statSync(file, { throwIfNoEntry: false })
-  if (stats?.isFile() !== true) throw new Error(`there is no file ${file}: make it, with the id of an accepted finding on each line`)
+  if (stats?.isFile() !== true) throw new Error(`file ${file} not found: create it, with one accepted finding id per line`)
   if (stats.size > acceptBytesMax) throw new Error(`${file} is larger than ${acceptBytesMax >> 20} MiB`)
   const lines = savedText(fs.readFileSync(file)).split(/\r\n?|\n/)
   return lines.flatMap((line, at) => {
     const id = line.replace(/#.*/, '').trim()
     if (!/[\s,;'"]/.test(id)) return id || []
-    throw new Error(`${file}:${at + 1}: a line has the id of one finding, as the report prints it, and a comment only after a #`)
+    throw new Error(`${file}:${at + 1}: expected one finding id, as the report prints it; comments must start with #`)
   })
 }
 
@@ -175,6 +175,6 @@ function prepareFolder(out: string): void {
     fs.mkdirSync(out, { recursive: true })
     fs.accessSync(out, fs.constants.W_OK)
   } catch (error) {
-    throw new Error(`logs and traces cannot be written to ${out} (${(error as NodeJS.ErrnoException).code}): name another folder`)
+    throw new Error(`logs and traces cannot be written to ${out} (${(error as NodeJS.ErrnoException).code}): choose another folder`)
   }
 }

@@ -20,7 +20,7 @@ export function writeFindingFiles(folder: string, finding: Finding, onFailure: (
     writeFileSync(trace, traceOf(finding), ownerOnly)
     return { log, trace }
   } catch (error) {
-    onFailure(`The log and the trace ${name} could not be written: ${(error as Error).message}`)
+    onFailure(`Could not write the log and trace ${name}: ${(error as Error).message}`)
     return {}
   }
 }

@@ -49,7 +49,7 @@ export async function probe(
   const written = result.run.history.filter(({ user }) => user === stepsUser)
   if (isIdle(result) && !isBlind(result.asked, written)) {
     const firstWriteMs = Math.min(firstWriteMsMax, patienceMs)
-    const text = `The operator has changed nothing so far. It gets ${formatDuration(firstWriteMs)}, in case it polls.`
+    const text = `The operator has changed nothing so far. Waiting ${formatDuration(firstWriteMs)} in case it polls.`
     options.onProgress?.({ type: 'notice', text })
     result = await runFirst({ patienceMs: hastyQuietMs / 2, firstWriteMs })
   }
@@ -88,8 +88,8 @@ export async function learnFrom(pool: Pool, options: SearchOptions, quietMs: num
     if (count > 0) continue
     throw new ExploreError(
       'disagree',
-      `${runs.length} runs without any fault do not end alike:\n${learnt.differences.join('\n')}`,
-      'If that is meant to differ, name it with --ignore. If not, the operator has a race that needs no fault.',
+      `${runs.length} runs without faults ended in different states:\n${learnt.differences.join('\n')}`,
+      'If these differences are expected, pass them to --ignore. Otherwise the operator has a race even without faults.',
       runs.at(-1)?.log
     )
   }
@@ -123,20 +123,19 @@ function failureOf({ run, asked }: RunResult): ExploreError | undefined {
   const [exit] = exits
   const last = steps.at(-1)
   if (exit !== undefined) {
-    const how = exit.signal === null ? `with code ${exit.code}` : `by ${exit.signal}`
-    const [reason, when] =
-      exit.step === 'start' ? (['not-started', 'as it started'] as const) : (['exited', `in step ${exit.step}`] as const)
-    return new ExploreError(reason, `the operator ended ${how} ${when}, without any fault`, adviceOn(run, asked), log)
+    const how = exit.signal === null ? `with code ${exit.code}` : `on ${exit.signal}`
+    const [reason, when] = exit.step === 'start' ? (['not-started', 'at startup'] as const) : (['exited', `in step ${exit.step}`] as const)
+    return new ExploreError(reason, `the operator exited ${how} ${when}, with no fault injected`, adviceOn(run, asked), log)
   }
-  if (asked.length === 0) return new ExploreError('not-started', 'the operator runs, but asks the API for nothing', connectAdvice, log)
+  if (asked.length === 0) return new ExploreError('not-started', 'the operator is running but sends no API requests', connectAdvice, log)
   if (last?.refusal !== undefined) {
-    const message = `step ${last.name} failed without any fault: ${last.refusal}`
+    const message = `step ${last.name} failed with no fault injected: ${last.refusal}`
     if (/has no kind|could not find the requested resource|404 page not found/.test(last.refusal))
       return new ExploreError('unknown-kind', message, crdAdvice, log)
-    return new ExploreError('step-refused', message, 'Mend the step, so that it passes on a cluster with this operator.', log)
+    return new ExploreError('step-refused', message, 'Fix the step so that it succeeds on a cluster that runs this operator.', log)
   }
   if (last?.isAtRest === false)
-    return new ExploreError('restless', `the operator does not come to rest in step ${last.name}, without any fault`, restAdvice(run), log)
+    return new ExploreError('restless', `the operator never settles in step ${last.name}, with no fault injected`, restAdvice(run), log)
   return undefined
 }
 
@@ -145,28 +144,31 @@ function neverWrites({ run, asked }: RunResult): ExploreError {
   const watched = new Set(open.map(entry => `${resourceOf(entry)}${entry.namespace && ` in ${entry.namespace}`}`))
   const watches = watched.size === 0 ? 'It watches nothing.' : `It watches ${[...watched].join(', ')}.`
   const requests = run.steps.flatMap(step => step.requests)
-  const advice = deniedAdvice(requests) ?? `${watches} See that the steps make an object of its kind, in a namespace that it looks at.`
+  const advice = deniedAdvice(requests) ?? `${watches} Make sure that a step creates an object of a kind and namespace that it watches.`
   return new ExploreError('never-writes', 'the operator changes nothing in any step', advice, run.log)
 }
 
 const connectAdvice =
-  'It must connect by the file that KUBECONFIG names. If it takes a flag for that, pass it {kubeconfig}. Its environment is empty but for --env.'
-const crdAdvice = 'Name the CustomResourceDefinitions with --crds, and see that they serve that version.'
+  'The operator must use $KUBECONFIG. If it needs a flag for that, pass {kubeconfig}. Set other environment variables with --env.'
+const crdAdvice = 'Pass the CustomResourceDefinitions with --crds, and make sure that they serve that version.'
 
 function adviceOn({ log }: Run, asked: RunResult['asked']): string {
-  if (/address already in use|EADDRINUSE/i.test(log)) return 'Give it {port} for each port on which it listens, or pass --jobs 1.'
+  if (/address already in use|EADDRINUSE/i.test(log)) return 'Use {port} for each port that it listens on, or pass --jobs 1.'
   if (/no matches for kind|could not find the requested resource|failed to get restmapping|404/i.test(log)) return crdAdvice
-  if (/leader election namespace|in-cluster/i.test(log)) return `${connectAdvice} If it elects a leader, tell it in which namespace.`
-  return deniedAdvice(asked) ?? (asked.length === 0 ? connectAdvice : 'See its output. Its environment is empty but for what --env passes.')
+  if (/leader election namespace|in-cluster/i.test(log)) return `${connectAdvice} If it uses leader election, set the namespace for it.`
+  return (
+    deniedAdvice(asked) ??
+    (asked.length === 0 ? connectAdvice : 'Check its output. If it needs environment variables, set them with --env.')
+  )
 }
 
 function deniedAdvice(asked: RunResult['asked']): string | undefined {
   const denied = asked.find(entry => entry.denied !== undefined)?.denied
-  return denied && `It lacks the right to ${denied.verb} ${denied.resource}: grant that in the files of --rbac, or leave --rbac out.`
+  return denied && `The operator is not allowed to ${denied.verb} ${denied.resource}. Grant that in the --rbac files, or omit --rbac.`
 }
 
 function restAdvice({ steps }: Run): string {
   const write = steps.at(-1)?.requests.findLast(({ changed }) => changed)
-  if (write === undefined) return 'It writes nothing, but keeps a processor busy, or the machine is overloaded.'
-  return `It keeps changing ${write.resource} ${write.name}. No fault can be judged while that lasts. Mend the loop, or if it is meant, name the field with --ignore.`
+  if (write === undefined) return 'The operator writes nothing, but either it keeps a CPU busy or the machine is overloaded.'
+  return `It keeps changing ${write.resource} ${write.name}. Fix the loop, or pass the field to --ignore if this is intended.`
 }

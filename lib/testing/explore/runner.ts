@@ -114,7 +114,7 @@ export class Runner implements RunState {
   /** Closes a step that has settled. A wrong state ends the run, after a check of whether a restart fixes it. */
   async close(isRight: boolean): Promise<boolean> {
     const { record } = this
-    record.mark('judged', `Step ${record.step.name} ends ${isRight ? 'as expected' : 'wrong'}`)
+    record.mark('judged', `Step ${record.step.name} ends ${isRight ? 'as expected' : 'in a wrong state'}`)
     // It does not matter that a step gave up waiting for a slow operator if the final state is right.
     if (isRight) record.refusal = undefined
     record.noteBroken(record.unmet())
@@ -165,7 +165,7 @@ export class Runner implements RunState {
   fire(revision = this.recorder.revision, atMs = Date.now()): void {
     const { step = '', text = '' } = this.spec.plan ?? {}
     this.record.fired = { step, revision }
-    this.record.mark('fault', `The fault: ${text}`, atMs)
+    this.record.mark('fault', `Fault: ${text}`, atMs)
   }
 
   async react(): Promise<boolean> {

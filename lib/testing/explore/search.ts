@@ -62,7 +62,8 @@ export class Search implements TrialRunner {
       ...[...this.#results.keys()].map(plan => this.#try(plan))
     ]
     const failure = (await Promise.allSettled(tasks)).find(one => one.status === 'rejected')
-    if (failure !== undefined && !this.#signal.aborted) this.#setting.notice(`A run without faults could not be played: ${failure.reason}`)
+    if (failure !== undefined && !this.#signal.aborted)
+      this.#setting.notice(`A run without faults could not be completed: ${failure.reason}`)
     return this.#late
   }
 
@@ -73,9 +74,7 @@ export class Search implements TrialRunner {
     const [found, unconfirmed] = [idsOf('finding'), idsOf('unconfirmed')]
     return [...this.#results.values()].map(result => {
       if (found.has(result.plan.id)) return { ...result, outcome: 'alarm' }
-      return unconfirmed.has(result.plan.id)
-        ? { ...result, outcome: 'undecided', why: 'there was no time to play its alarm again' }
-        : result
+      return unconfirmed.has(result.plan.id) ? { ...result, outcome: 'undecided', why: 'there was no time to confirm its alarm' } : result
     })
   }
 

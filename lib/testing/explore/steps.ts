@@ -43,10 +43,10 @@ const isWebhook = ({ kind }: KubernetesObject): boolean => /^(Mutating|Validatin
 export function readWorkload(given: ExploreStep | readonly ExploreStep[]): Workload {
   const read = [given].flat().flatMap(stepsOf)
   const objects = read.flatMap(step => ('objects' in step ? step.objects : []))
-  if (objects.length > objectsMax) throw new Error(`the steps have ${objects.length} objects; at most ${objectsMax} can be played`)
+  if (objects.length > objectsMax) throw new Error(`the steps have ${objects.length} objects; at most ${objectsMax} are supported`)
   const steps = uniquelyNamed(read.flatMap(splitAtRepeats))
   if (steps.length === 0) throw new Error('the steps have nothing to apply: add an object for the operator to work on')
-  if (steps.length > stepsMax) throw new Error(`there are ${steps.length} steps; at most ${stepsMax} can be played`)
+  if (steps.length > stepsMax) throw new Error(`there are ${steps.length} steps; at most ${stepsMax} are supported`)
   const made = new Set(objects.filter(({ kind }) => kind === 'Namespace').map(({ metadata }) => metadata.name))
   const namespaces = [...new Set(objects.flatMap(({ metadata }) => metadata.namespace || []))].filter(name => !made.has(name))
   return { steps, crds: objects.filter(isCrd), webhooks: objects.filter(isWebhook), namespaces }
@@ -66,14 +66,14 @@ function stepsOf(step: ExploreStep, at: number): Step[] {
 /** Of a folder what `kubectl apply -f` takes. Numbers count as numbers, so `10-a` comes after `9-b`. */
 function filesAt(given: string): string[] {
   const stats = fs.statSync(given, { throwIfNoEntry: false })
-  if (stats === undefined) throw new Error(`there is no ${given}: the steps are a folder of manifests, a manifest or a JS module`)
+  if (stats === undefined) throw new Error(`${given} not found: the steps must be a folder of manifests, a manifest or a JS module`)
   if (!stats.isDirectory()) return [given]
   const all = fs.readdirSync(given)
   for (const name of all.filter(name => kustomizationName.test(name))) refuseChanges(path.join(given, name))
   const names = all.filter(name => manifestName.test(name) && !kustomizationName.test(name))
   const module = all.find(isModule)
-  const instead = module === undefined ? 'put a sample object there' : `for a module, name its file: ${path.join(given, module)}`
-  if (names.length === 0) throw new Error(`${given} has no file that ends with .yaml, .yml or .json: ${instead}`)
+  const instead = module === undefined ? 'put a sample object there' : `to use a module, pass its file: ${path.join(given, module)}`
+  if (names.length === 0) throw new Error(`${given} has no .yaml, .yml or .json file: ${instead}`)
   return names.sort(byName).map(name => path.join(given, name))
 }
 
@@ -87,15 +87,15 @@ function refuseChanges(file: string): void {
   const fields = within(file, () => Object.entries(documentsIn(file)[0] ?? {}))
   const [change] = fields.find(([name, value]) => value !== null && !['apiVersion', 'kind', 'metadata', 'resources'].includes(name)) ?? []
   if (change === undefined) return
-  throw new Error(`${file} has ${change}, which steps do not follow: give the output of \`kubectl kustomize ${path.dirname(file)}\``)
+  throw new Error(`${file} sets ${change}, which steps do not support: pass the output of \`kubectl kustomize ${path.dirname(file)}\``)
 }
 
 const stepInFile = (file: string): Step => ({ name: path.parse(file).name, objects: within(file, () => manifestsIn(documentsIn(file))) })
 
 function documentsIn(file: string): readonly unknown[] {
-  if (isModule(file)) throw new Error('a module is all the steps: give it alone to the command, or import it in a test')
+  if (isModule(file)) throw new Error('a module defines all the steps: pass it to the command on its own, or import it in a test')
   const stats = fs.statSync(file)
-  if (!stats.isFile()) throw new Error('it is no regular file')
+  if (!stats.isFile()) throw new Error('not a regular file')
   if (stats.size > fileBytesMax) throw new Error(`it is larger than ${fileBytesMax >> 20} MiB`)
   return readDocuments(savedText(fs.readFileSync(file)))
 }
@@ -113,15 +113,16 @@ function within<T>(place: string, read: () => T): T {
 function manifestsIn(documents: readonly unknown[]): KubernetesObject[] {
   const found = objectsIn(documents.flat()) as Partial<KubernetesObject>[]
   return found.map((object, at) => {
-    const which = found.length === 1 ? 'it' : `its object ${at + 1}`
-    if (typeof object !== 'object' || object === null) throw new Error(`${which} is no object of Kubernetes`)
+    const which = found.length === 1 ? 'it' : `object ${at + 1}`
+    if (typeof object !== 'object' || object === null) throw new Error(`${which} is not a Kubernetes object`)
     const lacked = ['apiVersion', 'kind'].find(field => typeof object[field] !== 'string')
     if (lacked !== undefined) throw new Error(`${which} has no ${lacked}`)
     // What `kubectl get -o yaml` saved has these, and no other cluster takes them.
     const { uid: _, resourceVersion: __, managedFields: ___, creationTimestamp: ____, ...metadata } = object.metadata ?? {}
-    if ((metadata.name ?? '') === '') throw new Error(`${which} has no metadata.name: a step is applied, and that takes a name`)
+    if ((metadata.name ?? '') === '') throw new Error(`${which} has no metadata.name, which server-side apply requires`)
     for (const field of ['name', 'namespace'])
-      if (typeof (metadata[field] ?? '') !== 'string') throw new Error(`${which} has a metadata.${field} that is no text: put it in quotes`)
+      if (typeof (metadata[field] ?? '') !== 'string')
+        throw new Error(`${which} has a metadata.${field} that is not a string: put it in quotes`)
     return { ...object, metadata } as KubernetesObject
   })
 }

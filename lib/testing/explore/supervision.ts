@@ -97,7 +97,7 @@ export class Supervision {
       if (exit === undefined) continue
       this.#programs.set(program, seen + 1)
       this.exits.push({ step, user: program.user, ...exit, output: lastLines(program.log, exitLinesMax) })
-      this.#mark('ended', `The operator ${program.user} ends by itself`)
+      this.#mark('ended', `The operator ${program.user} exits on its own`)
       if (program !== this.#leader) continue
       this.#awaited = undefined
       if (mayRestart && this.exits.length <= restartsMax) await this.start()

@@ -48,7 +48,7 @@ async function defineAll(client: Client, objects: readonly Sourced[], address: W
       await define(client, address === undefined ? object : pointed(object, address))
     } catch (error) {
       const isUnknown = error instanceof ApiError && error.status === 404
-      const why = isUnknown ? `${object.apiVersion} is not served by this Kubernetes` : (error as Error).message
+      const why = isUnknown ? `${object.apiVersion} is not served by this Kubernetes version` : (error as Error).message
       throw new Error(`${source}: ${nameOf(object)}: ${why}`, { cause: error })
     }
 }

@@ -66,7 +66,7 @@ const configDepthMax = 4 // Enough for config/components/crd/bases/shops.yaml.
 /** Throws an Error that names the option and the file. */
 export function readInstallation(options: InstallOptions): Installation {
   if (options.namespace !== undefined && !namespaceForm.test(options.namespace))
-    throw new Error(`namespace: ${JSON.stringify(options.namespace)} is no name of a namespace`)
+    throw new Error(`namespace: ${JSON.stringify(options.namespace)} is not a valid namespace name`)
   const files = new Map<string, readonly ManifestFile[]>() // One release may be given three times, and have megabytes.
   const ofOption = (option: keyof typeof wanted): Sourced[] => readOption(option, options[option], files)
   const [crds, rbac] = [ofOption('crds'), ofOption('rbac')]
@@ -107,7 +107,7 @@ function readOption(option: keyof typeof wanted, given: Manifests | undefined, k
   const { kinds, text } = wanted[option]
   // No roles at all would be a program that may do nothing.
   if ((list.length > 0 || (option === 'rbac' && given !== undefined)) && !read.some(({ object }) => isOf(kinds)(object)))
-    throw new Error(`${option}: there is no ${text} in ${list.filter(one => typeof one === 'string').join(', ') || 'what was given'}`)
+    throw new Error(`${option}: there is no ${text} in ${list.filter(one => typeof one === 'string').join(', ') || 'the given objects'}`)
   return read
 }
 
@@ -115,8 +115,8 @@ function refuseMalformed({ source, object }: Sourced): void {
   const kind = [...installedKinds, ...workloadKinds].find(known => known.toLowerCase() === object.kind.toLowerCase())
   if (kind === undefined || isCustom(object)) return
   // It would be skipped unnoticed, as the kinds are that are not installed.
-  if (kind !== object.kind) throw new Error(`${source}: there is no kind ${object.kind}: write ${kind}`)
-  if (typeof object.metadata.name !== 'string') throw new Error(`${source}: a ${kind} without metadata.name`)
+  if (kind !== object.kind) throw new Error(`${source}: unknown kind ${object.kind}: did you mean ${kind}?`)
+  if (typeof object.metadata.name !== 'string') throw new Error(`${source}: a ${kind} has no metadata.name`)
   for (const field of ['subjects', 'webhooks']) {
     const list = object[field] ?? []
     if (!Array.isArray(list) || !list.every(isMap)) throw new Error(`${source}: ${nameOf(object)}: ${field} must be a list of objects`)

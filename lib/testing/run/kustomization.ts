@@ -53,7 +53,7 @@ export const customize: Customize = (files, kustomization, path) => {
 function patchesOf(listed: string | Listed, folder: string): readonly { readonly target: Target; readonly body: KubernetesObject }[] {
   const isText = typeof listed === 'string' && listed.includes('\n')
   const { path, patch = '', target }: Listed = typeof listed !== 'string' ? listed : isText ? { patch: listed } : { path: listed }
-  if (path !== undefined && !existsSync(join(folder, path))) throw new Error(`there is no patch ${path} in ${folder}`)
+  if (path !== undefined && !existsSync(join(folder, path))) throw new Error(`patch ${path} not found in ${folder}`)
   const bodies = path === undefined ? (readDocuments(patch) as readonly KubernetesObject[]) : documentsOf(join(folder, path))
   return bodies.map(body => {
     const named = { kind: body.kind, name: body.metadata?.name ?? '' }
@@ -81,7 +81,7 @@ function patched(object: KubernetesObject, body: KubernetesObject, path: string)
   const apply = (target: unknown, patch: unknown): unknown => {
     const result = (Array.isArray(patch) ? applyJsonPatch : applyMergePatch)(target as Json, patch as Json)
     if (!result.ok)
-      throw new Error(`${path}: a patch does not fit ${object.kind} ${object.metadata.name}: ${result.why ?? result.error.message}`)
+      throw new Error(`${path}: cannot apply a patch to ${object.kind} ${object.metadata.name}: ${result.why ?? result.error.message}`)
     return result.value
   }
   if (Array.isArray(body)) return apply(object, body) as KubernetesObject

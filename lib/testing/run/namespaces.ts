@@ -129,7 +129,7 @@ const outsideScript = `
 /** A network with nothing in it but the API, at its usual address. `connect` works only with `isCalled`. Rejects where the system forbids that. */
 export async function ownNetwork(apiPort: number, isCalled: boolean): Promise<Network> {
   const words = await isolatingWords()
-  if (words === undefined) throw new Error('isolate: that needs Linux, `unshare`, `nsenter` and `ip`, and the right to make namespaces')
+  if (words === undefined) throw new Error('isolate: requires Linux, `unshare`, `nsenter`, `ip` and permission to create namespaces')
   const [inside, outside] = [startScript(words, insideScript, apiPort), startScript([], outsideScript, apiPort)] as const
   const held: number[] = []
   const close = (): void => {
@@ -164,7 +164,7 @@ function startScript(before: readonly string[], script: string, port: number): C
 const firstMessage = (child: ChildProcess): Promise<unknown> =>
   new Promise((resolve, reject) => {
     child.once('message', (_, socket) => resolve(socket)).on('error', reject)
-    child.once('exit', () => reject(new Error('isolate: a process that serves its network ended at once')))
+    child.once('exit', () => reject(new Error('isolate: a network helper process exited immediately')))
   })
 
 function connector(inside: ChildProcess): Network['connect'] {

@@ -161,7 +161,7 @@ export class Program {
 
   /** SIGSTOP: it keeps its connections and its memory, and does nothing. */
   pause(): void {
-    if (this.#process === undefined) throw new Error(`${this.user} does not run`)
+    if (this.#process === undefined) throw new Error(`${this.user} is not running`)
     this.#process.signal('SIGSTOP')
     this.#isPaused = true
     this.#template.relay?.hangUp()
@@ -221,7 +221,7 @@ export class Program {
 
   async #start(): Promise<void> {
     this.#refuseIfStopped()
-    if (this.#process !== undefined) throw new Error(`${this.user} runs already: restart() starts it anew`)
+    if (this.#process !== undefined) throw new Error(`${this.user} is already running: call restart() to restart it`)
     if (this.#hasRun) {
       await this.freeLeases()
       this.#renewFolder()
@@ -275,7 +275,7 @@ export class Program {
   }
 
   #refuseIfStopped(): void {
-    if (this.#stopped !== undefined) throw new Error(`${this.user} was stopped for good: run() it again`)
+    if (this.#stopped !== undefined) throw new Error(`${this.user} has been stopped: call run() to start a new program`)
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {

@@ -77,13 +77,13 @@ export async function run(host: ProgramHost, command: readonly string[], options
 /** Checks the command and the options, and finds the absolute path of the program. Needs no cluster. Throws an Error that says what to do. */
 export function readCommand(command: readonly string[], options: RunOptions): { readonly words: readonly string[]; readonly cwd: string } {
   if (!Array.isArray(command) || !command[0] || command.some(word => typeof word !== 'string'))
-    throw new TypeError("a command is a list of words, such as ['./bin/manager', '--leader-elect']")
+    throw new TypeError("the command must be an array of strings, such as ['./bin/manager', '--leader-elect']")
   checkOptions('run', options, optionTypes)
   if (!isMap(options.env ?? {})) throw new TypeError("env must be an object, such as { LOG_LEVEL: 'debug' }")
   for (const [name, value] of Object.entries(options.env ?? {}))
-    if (typeof value !== 'string') throw new TypeError(`env: the value of ${name} is no string`)
+    if (typeof value !== 'string') throw new TypeError(`env: the value of ${name} is not a string`)
   const cwd = resolve(options.cwd ?? '.')
-  if (statSync(cwd, { throwIfNoEntry: false })?.isDirectory() !== true) throw new Error(`cwd: there is no folder ${cwd}`)
+  if (statSync(cwd, { throwIfNoEntry: false })?.isDirectory() !== true) throw new Error(`cwd: folder ${cwd} not found`)
   const [name, ...rest] = command as [string, ...string[]]
   const program = executable(name, options.env?.PATH ?? process.env.PATH ?? '', cwd)
   if (program === undefined) throw new Error(whyNotRunnable(name, cwd))
@@ -92,8 +92,8 @@ export function readCommand(command: readonly string[], options: RunOptions): { 
 
 function whyNotRunnable(name: string, cwd: string): string {
   const isThere = existsSync(resolve(cwd, name))
-  if (!isThere && /\s/.test(name)) return `there is no program ${JSON.stringify(name)}: give each of its words apart`
-  if (!name.includes('/')) return `there is no program ${name} on the PATH${isThere ? `: write ./${name} for the one in ${cwd}` : ''}`
-  if (!isThere) return `there is no program ${name} in ${cwd}: build it first`
-  return `${name} cannot be run: name its interpreter first, or make it executable`
+  if (!isThere && /\s/.test(name)) return `program ${JSON.stringify(name)} not found: pass each argument as a separate string`
+  if (!name.includes('/')) return `program ${name} not found on the PATH${isThere ? `: write ./${name} for the one in ${cwd}` : ''}`
+  if (!isThere) return `program ${name} not found in ${cwd}: build it first`
+  return `${name} is not executable: put its interpreter before it, or make it executable`
 }

@@ -71,7 +71,7 @@ export class WebhookRelay {
       }
       if (isNoted || waitedMs < noteAfterMs) continue
       isNoted = true
-      for (const backend of running) backend.note('a webhook is called, but no port of this program shows the certificate in {dir}')
+      for (const backend of running) backend.note('a webhook call is waiting, but no port of this program serves the certificate in {dir}')
     }
   }
 

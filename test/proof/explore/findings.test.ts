@@ -198,7 +198,7 @@ t.test('no value of a Secret is in a finding, wherever it was copied to', async 
   const findings = fold(referenceWith(), trials).map(({ run: _, ...finding }) => finding)
   t.strictSame(findings[0]?.lines, [
     'ConfigMap default/web .data.url: db://<secret>, not db://<secret>',
-    'Secret default/second has a wrong .data.password'
+    'Secret default/second has the wrong value for .data.password'
   ])
   t.equal(findings[1]?.lines[0], 'panic: <secret> is not <secret>')
   t.notMatch(JSON.stringify(findings), /hunter2|aHVudGVy/i)

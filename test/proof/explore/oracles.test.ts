@@ -267,7 +267,7 @@ const guilty: Record<string, Row> = {
   'an object is missing': {
     play: (s, hit) => hit || s.operator.put('Secret internal'),
     says: ['missing:secret:default/internal'],
-    harm: 'create secrets default/internal never came',
+    harm: 'missing write: create secrets default/internal',
     waits: true
   },
   'a custom object is missing whose kind has the name of a derived one': {
@@ -285,7 +285,7 @@ const guilty: Record<string, Row> = {
   'nothing but a timestamp is missing': {
     play: (s, hit) => hit || s.operator.put('Widget web', { metadata: { annotations: { updatedAt: s.time() } } }),
     says: ['differs:widget:default/web:metadata.annotations.updatedAt'],
-    harm: 'update widgets default/web never came',
+    harm: 'missing write: update widgets default/web',
     waits: true
   },
   'a masked value is missing': {
@@ -305,7 +305,7 @@ const guilty: Record<string, Row> = {
       hit || s.operator.put('Widget web', { status: { phase: 'Done' } })
     ],
     says: ['differs:widget:default/web:status.phase'],
-    harm: 'update widgets default/web never came',
+    harm: 'missing write: update widgets default/web',
     waits: true
   },
   'a status is behind its spec': {
@@ -335,7 +335,7 @@ const guilty: Record<string, Row> = {
     before: pod,
     play: (s, hit) => hit || s.operator.replace('Pod web-0'),
     says: ['kept:pod:default/web-N'],
-    harm: 'delete pods default/web-0 never came',
+    harm: 'missing write: delete pods default/web-0',
     waits: true
   },
   'a job is never made': {

@@ -60,15 +60,15 @@ t.test('when the time ends, it passes only after half of the plans, or 50', asyn
   ]
   for (const [passed, notPlayed, notFired, result] of rows)
     t.equal(cut(passed, notPlayed, notFired).result, result, `${passed} passed, ${notPlayed} not played, ${notFired} did not fire`)
-  t.strictSame(cut(1, 56).doubts, ['the time ended after 1 of 57 plans, and a pass takes 29; give it a longer --for'])
+  t.strictSame(cut(1, 56).doubts, ['time ran out after 1 of 57 plans, and passing requires 29; increase --for'])
   t.equal(cut(1, 56, 0, { findings: [finding()] }).result, 'failed', 'a finding is a verdict, however early')
 })
 
 t.test('the text says which kinds of fault were left out', async t => {
   const outcomes = { 'kill:a:1': 'passed', 'lose:a:1': 'passed', 'kill:a:2': 'not-played', 'old-list:a': 'not-played' }
   const plans = Object.entries(outcomes).map(([id, outcome]) => ({ plan: { ...plan, id }, outcome, ms: 5 }))
-  t.match(reportText(report({ ended: 'time', plans })), '\nNot played: 1 of 2 kill, 1 of 1 old-list.\npassed: no findings in 2 of 4 plans')
-  t.notMatch(reportText(report({ plans }, { asked: 'list' })), 'Not played')
+  t.match(reportText(report({ ended: 'time', plans })), '\nNot run: 1 of 2 kill, 1 of 1 old-list.\npassed: no findings in 2 of 4 plans')
+  t.notMatch(reportText(report({ plans }, { asked: 'list' })), 'Not run')
 })
 
 t.test('a finding is accepted by any of its ids, and only a whole exploration misses one', async t => {

@@ -36,15 +36,15 @@ export function excuseOf(context: StepContext, difference: Difference): string |
   const { key, path, expected, actual } = difference
   const isSoftStatus = path?.startsWith('.status') === true && !isVital(path, actual)
   if ((context.fault === 'old-list' || context.fault === 'drift') && isSoftStatus && Number(actual) > Number(expected ?? 0))
-    return 'The fault made it do more work, and it counts its work.'
+    return 'The fault caused extra work, and the status counts that work.'
   if (context.fault === 'old-list' && key.startsWith('ControllerRevision '))
-    return 'It went back to the old state that it was shown, and forward again. Its revisions are a record of that.'
+    return 'The operator rolled back to the stale state that it saw, then forward again. The revisions record that.'
   if (context.fault === 'drift' && context.reading.run.plan?.child?.resource === 'jobs.batch' && isSoftStatus)
-    return 'Its status tells of a Job that was deleted or edited behind its back.'
+    return 'The status reports on a Job that someone else deleted or edited.'
   if (isClaimOfPassingPod(context, difference))
-    return 'For a moment it acted on an old state, and a StatefulSet keeps the claims of its pods.'
+    return 'The operator briefly acted on stale state, and a StatefulSet keeps the claims of its pods.'
   return isOfShorterWay(context, difference, isSoftStatus)
-    ? 'It never saw one step, and ends as it does when that step is left out.'
+    ? 'The operator missed a step, and the result is the same as in a run without that step.'
     : undefined
 }
 

@@ -23,9 +23,9 @@ export const commands: Oracle = context => {
     ]
     if (most > timesMax) return []
     if (usually.every(one => one.pods > pods))
-      return symptom('not-run', `A command is left out: ${command}`, { mayHeal: true, harm: () => `${command} never came` })
+      return symptom('not-run', `A command is not run: ${command}`, { mayHeal: true, harm: () => `missing command: ${command}` })
     if (times <= most || isRoutine(context, command)) return []
-    return symptom('also-run', `A command is run once too often: ${command}`, { excuse: excuseOf(context, most > 0), harm: () => command })
+    return symptom('also-run', `A command is run too often: ${command}`, { excuse: excuseOf(context, most > 0), harm: () => command })
   })
 }
 
@@ -37,7 +37,8 @@ function isRoutine({ reference }: StepContext, command: string): boolean {
 }
 
 function excuseOf({ fault, isStepOfFault, phase, expected }: StepContext, isRunAnyway: boolean): string | undefined {
-  if (isRunAnyway) return 'A command and the note that it was run cannot be one write, so a command must bear repeating.'
-  if (phase.silenceMs >= overtimeMs && phase.ms - expected.samples[0].step.ms >= overtimeMs) return 'It may run that command by a timer.'
-  return isStepOfFault && (fault === 'old-list' || fault === 'drift') ? 'It did what the state that it was shown asked for.' : undefined
+  if (isRunAnyway) return 'Running a command and recording that it ran cannot be atomic, so a command must be safe to repeat.'
+  if (phase.silenceMs >= overtimeMs && phase.ms - expected.samples[0].step.ms >= overtimeMs)
+    return 'The operator may run this command on a timer.'
+  return isStepOfFault && (fault === 'old-list' || fault === 'drift') ? 'The command was right for the state that it saw.' : undefined
 }

@@ -5,9 +5,9 @@ import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
 import type { Life, Reading } from '../reading.js'
 import type { Phase, RecordedStep } from '../run.js'
 
-const rolledBack = 'It acted on the old state that it was shown, and then on the new one. It deleted no data itself.'
+const rolledBack = 'The operator acted on the stale state that it saw, then on the current one. It deleted no data itself.'
 const collected =
-  'It gave its children to the former owner of that name, as SetControllerReference does, so the garbage collector took them. It made them anew.'
+  'SetControllerReference or similar code pointed the children at a deleted owner, so they were garbage collected and then recreated.'
 
 export const counts: Oracle = context => {
   const { reading, phase, step, fault, isStepOfFault, isAfterUnseen } = context
@@ -49,7 +49,7 @@ function tooFew(context: StepContext, key: string, ends: readonly End[], usual: 
     return symptom('kept', `${key} is never replaced`, older(first)[0]?.deletion)
   const isAlwaysMade = step.role !== 'delete' && usual.every(its => brief(its).some(({ creation }) => creation !== undefined))
   const isMade = ends.length > 0 || objects.length > 0
-  return isAlwaysMade && !isMade ? symptom('never-made', `${key} is never made`, brief(first)[0]?.creation) : []
+  return isAlwaysMade && !isMade ? symptom('never-made', `${key} is never created`, brief(first)[0]?.creation) : []
 }
 
 function tooMany(context: StepContext, key: string, ends: readonly End[], usual: readonly End[][]): Symptom[] {
@@ -58,13 +58,13 @@ function tooMany(context: StepContext, key: string, ends: readonly End[], usual:
   const beyond = (of: (ends: readonly End[]) => Life[]): Life[] => of(ends).slice(Math.max(...usual.map(its => of(its).length)))
   const symptom = (what: string, title: string, lives: readonly Life[], excuse: string | undefined): Symptom[] => {
     if (lives.length === 0) return []
-    const line = `${title} (deletions: ${ends.length}, not ${usual[0]?.length ?? 0})`
+    const line = `${title} (deletions: ${ends.length}, expected ${usual[0]?.length ?? 0})`
     const write = lives.map(({ creation, deletion }) => (what === 'deleted' ? deletion : (creation ?? deletion))).find(Boolean)
     const rank = write === undefined ? 'dependent' : what === 'deleted' ? 'object' : 'effect'
     return [{ oracle: 'counts', id: idOf(what, key), rank, title, line, mayHeal: false, excuse, harm: () => didIt(reading, write) }]
   }
-  const lostTitle = `${key} is deleted${reading.state(context.phase).has(key) ? ' and made again' : ''}`
-  const briefTitle = `${key} is made and deleted needlessly`
+  const lostTitle = `${key} is deleted${reading.state(context.phase).has(key) ? ' and recreated' : ''}`
+  const briefTitle = `${key} is created and deleted unnecessarily`
   if (fault !== 'old-list' || !isStepOfFault) {
     const lost = symptom('deleted', lostTitle, beyond(older).slice(spareAtStart(context, key)), undefined)
     const isReplacedAnyway = usual.some(its => older(its).length > 0)
@@ -91,18 +91,18 @@ function spareAtStart({ reading, step, expected }: StepContext, key: string): nu
 function excuseOfBrief({ fault, step }: StepContext, lives: readonly Life[], isReplacedAnyway: boolean): string | undefined {
   const isPod = lives[0]?.kind === 'Pod'
   if (!lives.some(({ creation, deletion }) => creation !== undefined || (deletion !== undefined && !isPod)))
-    return 'A rollout went by another way, and ended the same.'
-  if (step.role === 'delete') return 'It had not heard of the deletion yet, and cleaned up when it did.'
-  if (isReplacedAnyway && (isPod || fault !== 'late')) return 'It repeated what it could not know to be done.'
+    return 'A rollout took a different path to the same result.'
+  if (step.role === 'delete') return 'The operator had not seen the deletion yet, and cleaned up when it did.'
+  if (isReplacedAnyway && (isPod || fault !== 'late')) return 'The operator could not know that the work was done, so it repeated it.'
   const isGenerated = lives[0]?.key.includes('*') === true
-  return fault === 'lose' && isGenerated ? 'It could not know that its first try had worked, and removed the surplus.' : undefined
+  return fault === 'lose' && isGenerated ? 'The operator retried a create that had worked, then removed the duplicate.' : undefined
 }
 
 function doomed({ reading, phase, fault }: StepContext): Symptom[] {
   const lives = reading.endedIn(phase).filter(({ isDoomed, creation }) => isDoomed && creation !== undefined)
   if (fault === undefined || lives[0] === undefined) return []
-  const title = 'It makes children for an owner that is gone'
+  const title = 'The operator creates children for a deleted owner'
   const line = `the garbage collector removes ${lives[0].key}${lives.length > 1 ? ` and ${lives.length - 1} more` : ''}`
-  const excuse = 'Its cache still showed the owner. No operator can rule that out, and nothing stays.'
+  const excuse = 'Its cache still showed the owner. No operator can prevent that, and nothing is left behind.'
   return [{ oracle: 'counts', id: 'children-of-deleted-owner', rank: 'effect', title, line, mayHeal: false, excuse }]
 }

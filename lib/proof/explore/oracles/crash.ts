@@ -22,12 +22,15 @@ export const crash: Oracle = ({ reference, reading: { run, names }, step, phase 
   const exits = run.exits.filter(({ user }) => user !== run.deposed?.user)
   const exit = exits.find(one => one.step === step.name)
   if (exit !== undefined)
-    return symptom(`It crashes (${exit.signal ?? `exit code ${exit.code}`})`, panicIn(exit.output) ?? exit.output.match(uncaught)?.at(-1))
+    return symptom(
+      `The operator crashes (${exit.signal ?? `exit code ${exit.code}`})`,
+      panicIn(exit.output) ?? exit.output.match(uncaught)?.at(-1)
+    )
   // The log does not tell in which step it was, nor which process wrote it.
   if (run.exits.length > 0 || step !== run.steps.at(-1)) return []
   const panics = ({ log }: Run): boolean => panic.test(log)
   // What the reference does too is not the fault's doing.
-  return panics(run) && (run.plan === undefined || !reference.runs.every(panics)) ? symptom('It panics', panicIn(run.log)) : []
+  return panics(run) && (run.plan === undefined || !reference.runs.every(panics)) ? symptom('The operator panics', panicIn(run.log)) : []
 }
 
 /** A structured log has the message in a field, among others that differ each time. */

@@ -11,6 +11,6 @@ export const deaf: Oracle = context => {
   const wasTold = fault === 'break' || !(isStepOfFault || isAfterUnseen)
   const isSilent = wasTold && phase.requests.length === 0 && expected.samples.every(one => one.step.requests.some(({ changed }) => changed))
   if ((lost.length === 0 && !isSilent) || state(context).every(({ excuse }) => excuse !== undefined)) return []
-  const line = lost.length > 0 ? `it no longer watches ${lost.join(', ')}` : `it writes nothing in the step ${step.name}`
-  return [{ oracle: 'deaf', id: 'deaf', rank: 'deaf', title: 'It is deaf after its watch failed', line, mayHeal: true }]
+  const line = lost.length > 0 ? `it no longer watches ${lost.join(', ')}` : `it writes nothing in step ${step.name}`
+  return [{ oracle: 'deaf', id: 'deaf', rank: 'deaf', title: 'The operator stops watching after a watch error', line, mayHeal: true }]
 }

@@ -22,8 +22,8 @@ export const drift: Oracle = context => {
     ({ revision, object }) => reading.writerOf(revision) && reading.names.key(object) === left.key
   )
   const isMeant = watchesChildren && knowsHow === true
-  const title = `A child that is ${isDeleted ? 'deleted' : 'edited'} behind its back stays so`
-  const line = `${left.key} is not ${isDeleted ? 'made again' : `set back at ${left.path}`}`
-  const excuse = isMeant ? undefined : 'It does not watch its children, or leaves this one so after a restart too. That may be meant.'
+  const title = `The operator does not restore a child that someone else ${isDeleted ? 'deleted' : 'edited'}`
+  const line = `${left.key} is not ${isDeleted ? 'recreated' : `reverted at ${left.path}`}`
+  const excuse = isMeant ? undefined : 'This may be intended: it does not watch its children, or a restart does not restore it either.'
   return [{ oracle: 'state', id: isDeleted ? 'not-restored' : 'not-reverted', rank: 'deaf', title, line, mayHeal: true, excuse }]
 }

@@ -17,7 +17,7 @@ export const leader: Oracle = ({ reading, step, phase }) => {
   const late = writes.filter(({ atMs, tookMs }) => atMs - tookMs >= lostAtMs)
   const write = late.find(({ changed }) => changed) ?? late[0]
   if (write === undefined) return []
-  const title = 'It goes on writing after it has lost the lead'
-  const line = `writes of the former leader: ${late.length}`
+  const title = 'The operator keeps writing after it loses leadership'
+  const line = `writes by the former leader: ${late.length}`
   return [{ oracle: 'leader', id: 'two-leaders', rank: 'process', title, line, mayHeal: false, harm: () => reading.textOf(write) }]
 }

@@ -38,7 +38,7 @@ function changed({ reading, step, phase, expected }: StepContext, place: Place):
     phase !== step || expected.samples.every(one => valueAt(one.reading.stateBefore(one.step), place) === valueAt(one.state, place))
   const was = valueAt(phase === step ? reading.stateBefore(step) : reading.state(step), place)
   if (!isKept || was === undefined || was === valueAt(reading.state(phase), place)) return []
-  const title = `${place.key} gets a new ${place.path}`
+  const title = `${place.key} gets a new value for ${place.path}`
   return [{ oracle: 'state', id: idOf('renewed', place.key, place.path), rank: 'field', title, line: title, mayHeal: false }]
 }
 

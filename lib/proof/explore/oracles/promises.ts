@@ -14,7 +14,7 @@ export const promises: Oracle = ({ reference, reading: { run, names }, step, pha
       oracle: 'promise',
       id: idOf('broken', guarantee.toLowerCase()),
       rank: 'promise',
-      title: `A promise is broken: ${guarantee}`,
+      title: `Invariant violated: ${guarantee}`,
       line: names.withoutSecrets(excerpt).replaceAll('\n', ', '),
       mayHeal: false
     }))

@@ -23,7 +23,7 @@ function ofObject(context: StepContext, difference: Difference): Told {
   const { key, expected, actual } = difference
   const rank = isDependent(context, key) ? 'dependent' : 'object'
   const told = (oracle: Told['oracle'], what: string, title: string): Told => {
-    const line = Number(expected) + Number(actual) === 1 ? title : `there are ${actual} of ${key}, not ${expected}`
+    const line = Number(expected) + Number(actual) === 1 ? title : `${key}: found ${actual}, expected ${expected}`
     return { oracle, id: idOf(what, key), rank, title, line }
   }
   // A state has what was there before the run only once it is written.
@@ -38,11 +38,11 @@ function ofObject(context: StepContext, difference: Difference): Told {
   const stuck = objects.flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? [] : (metadata.finalizers ?? [])))
   // Those of Kubernetes only wait for other objects.
   const own = stuck.filter(name => !/^(kubernetes\.io\/|foregroundDeletion$|orphan$)/.test(name))
-  if (own.length > 0) return { ...told('finalizer', 'stuck', `${key} is never deleted: the finalizer ${own[0]} sticks`), rank: 'finalizer' }
+  if (own.length > 0) return { ...told('finalizer', 'stuck', `${key} is never deleted: finalizer ${own[0]} is stuck`), rank: 'finalizer' }
   if (reading.revivedIn(phase).some(life => life.key === key))
-    return { ...told('state', 'extra', `${key} comes back after its deletion`), rank: 'finalizer', mayHeal: false }
+    return { ...told('state', 'extra', `${key} is recreated after its deletion`), rank: 'finalizer', mayHeal: false }
   if (step.role === 'delete') return told('left-over', 'extra', `${key} is left over`)
-  return told('state', 'extra', expected === '0' ? `${key} should not exist` : `there are too many of ${key}`)
+  return told('state', 'extra', expected === '0' ? `${key} should not exist` : `Duplicate ${key}`)
 }
 
 function ofField(context: StepContext, { key, expected, actual }: Difference, path: string): Told {
@@ -57,11 +57,11 @@ function ofField(context: StepContext, { key, expected, actual }: Difference, pa
     // It is the same mistake as a deletion that went through.
     return { oracle: 'state', id: idOf('deleted', key), rank: deletion === undefined ? rank : 'object', title, line: title }
   }
-  const title = `${key} ${actual === undefined ? 'lacks' : expected === undefined ? 'should not have' : 'has a wrong'} ${path}`
+  const title = `${key} ${actual === undefined ? 'is missing' : expected === undefined ? 'should not have' : 'has the wrong value for'} ${path}`
   if (key.startsWith('Secret ') && /^\.(data|metadata\.annotations)/.test(path)) return { oracle: 'state', id, rank, title, line: title }
   const usual = context.expected.samples[0].reading
   const [is, not] = [actual, expected].map(value => value && usual.names.withoutSecrets(context.reading.names.withoutSecrets(value)))
-  return { oracle: 'state', id, rank, title, line: `${key} ${path}: ${shown(is, not)}, not ${shown(not, is)}` }
+  return { oracle: 'state', id, rank, title, line: `${key} ${path}: ${shown(is, not)}, expected ${shown(not, is)}` }
 }
 
 /** Of a long value, the part where it begins to differ. */

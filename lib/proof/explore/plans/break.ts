@@ -3,13 +3,17 @@
 import { appliedSteps, type Planner } from './draft.js'
 
 const ways = [
-  { how: 'reset', text: 'its watches break', why: 'A connection breaks when an API server or a load balancer restarts.' },
-  { how: 'end', text: 'its watches end in good order', why: 'An API server ends every watch within an hour.' },
-  { how: 'expire', text: 'its watches end in 410', why: 'An API server ends a watch that has fallen behind its cache.' },
+  {
+    how: 'reset',
+    text: "the operator's watch connections are reset",
+    why: 'A connection breaks when an API server or a load balancer restarts.'
+  },
+  { how: 'end', text: "the operator's watches are closed normally", why: 'An API server ends every watch within an hour.' },
+  { how: 'expire', text: "the operator's watches end with 410 Gone", why: 'An API server ends a watch that has fallen behind its cache.' },
   {
     how: 'silence',
-    text: 'its watches go silent during this step, and then end',
-    why: 'A proxy can drop a connection and tell the client only later.'
+    text: "the operator's watches go silent and are closed later",
+    why: 'A proxy can drop a connection long before the client notices.'
   }
 ] as const
 

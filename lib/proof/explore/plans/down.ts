@@ -2,7 +2,7 @@
 
 import { appliedSteps, type Draft, missableSteps, type Planner } from './draft.js'
 
-const why = 'An operator is down during each of its own upgrades, and while its node is drained.'
+const why = 'An operator is down during every upgrade and while its node is drained.'
 
 export const downs: Planner = outline => [
   ...missableSteps(outline).map(

@@ -60,10 +60,10 @@ export function watchesOf(step: StepOutline, resources: readonly string[]): Watc
   const each = alone.map(resource => ({
     resource,
     words: [shortResource(resource)],
-    phrase: `its watch of ${resource}`,
+    phrase: `the operator's watch on ${resource}`,
     isWritten: isWritten(resource)
   }))
-  const phrase = `each of its watches of ${others.map(shortResource).sort().join(', ')}`
+  const phrase = `each of the operator's watches on ${others.map(shortResource).sort().join(', ')}`
   return alone === resources ? each : [...each, { resource: others.join(), words: ['others'], phrase, isWritten: false }]
 }
 

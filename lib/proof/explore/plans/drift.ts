@@ -1,4 +1,4 @@
-// Drift: somebody deletes or edits what the operator made. It finds children that nobody looks after.
+// Drift: someone deletes or edits what the operator made. It finds children that nobody looks after.
 
 import type { Made } from '../outline.js'
 import { objectName, shortResource } from '../requests.js'
@@ -6,7 +6,7 @@ import type { Draft, Planner } from './draft.js'
 
 /** Their data is gone with them, or all that is in them. No operator can bring that back. */
 const irreplaceable = ['persistentvolumeclaims', 'persistentvolumes', 'namespaces', 'customresourcedefinitions.apiextensions.k8s.io']
-const why = 'People and other controllers delete and edit objects that are not theirs.'
+const why = 'People and other controllers delete and edit objects that they do not own.'
 
 export const drifts: Planner = ({ steps }) => {
   const last = steps.findLast(({ role }) => role === 'user')
@@ -24,7 +24,7 @@ export const drifts: Planner = ({ steps }) => {
       why
     })
     const path = editableField(made)
-    return [draftOf('delete', 'somebody deletes'), ...(path ? [draftOf('edit', `somebody changes ${path.join('.')} of`, path)] : [])]
+    return [draftOf('delete', 'someone deletes'), ...(path ? [draftOf('edit', `someone changes ${path.join('.')} of`, path)] : [])]
   })
 }
 

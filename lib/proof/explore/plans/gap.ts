@@ -12,7 +12,7 @@ export const gaps: Planner = outline => [
       skips: true,
       words: ['and', next.name],
       rank: 1,
-      text: `its watches miss this step and ${next.name}, and end in 410`,
+      text: `the operator's watches miss this step and ${next.name}, then end with 410 Gone`,
       why
     })
   ),
@@ -27,7 +27,7 @@ export const gaps: Planner = outline => [
         resource,
         words,
         rank: applied.includes(resource) && !deleted.includes(resource) ? 2 : 1,
-        text: `${phrase} misses this step, and ends in 410`,
+        text: `${phrase} misses this step, then ends with 410 Gone`,
         why
       })
     )

@@ -7,6 +7,6 @@ export const kills: Planner = outline =>
     ...planned,
     kind: 'kill',
     rank: isRoutine ? 2 : 1,
-    text: `the operator is killed after ${phrase}, and started again`,
+    text: `the operator is killed after ${phrase} and then restarted`,
     why: 'A pod can be evicted, run out of memory or lose its node between any two requests.'
   }))

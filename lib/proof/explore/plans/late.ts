@@ -3,16 +3,16 @@
 import type { WriteName } from '../plan.js'
 import { appliedSteps, type Draft, type Planner, phraseOf, waking, watchesOf } from './draft.js'
 
-const why = 'Each watch is a stream of its own, and any of them can lag by seconds.'
+const why = 'Each watch is a separate stream, and any of them can lag by seconds.'
 
 export const lateWatches: Planner = outline =>
   appliedSteps(outline).flatMap(step => {
     const { name, role, changed, applied, writes } = step
     return watchesOf(step, role === 'again' ? applied : changed).flatMap(({ resource, words, phrase, isWritten }): Draft[] => {
       const draft = { kind: 'late', step: name, resource, words, rank: role === 'again' ? 3 : isWritten ? 1 : 2, why } as const
-      if (!applied.includes(resource)) return [{ ...draft, text: `${phrase} is late` }]
+      if (!applied.includes(resource)) return [{ ...draft, text: `${phrase} is delayed` }]
       // An operator that has not heard of the step does nothing, so this watch falls behind only once it has.
-      const from = (write: WriteName): Draft => ({ ...draft, write, text: `${phrase} is late from ${phraseOf(write)} on` })
+      const from = (write: WriteName): Draft => ({ ...draft, write, text: `${phrase} is delayed, starting at ${phraseOf(write)}` })
       const release = role === 'delete' ? writes.findLast(write => write.resource === resource) : undefined
       return [...writes.slice(0, 1).map(from), ...(release === undefined ? [] : [waking(from(release))])]
     })

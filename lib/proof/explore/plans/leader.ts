@@ -13,5 +13,5 @@ export const secondLeaders: Planner = outline =>
       words: [],
       rank: 1,
       text: 'the operator cannot renew its lease, and a second process takes it before this step',
-      why: 'Requests for a lease can fail or time out for longer than it lasts, and then a standby leads.'
+      why: 'Lease renewals can fail or time out until the lease expires, and then a standby takes over.'
     }))

@@ -7,6 +7,6 @@ export const lostAnswers: Planner = outline =>
     ...planned,
     kind: 'lose',
     rank: planned.write.name.includes('*') ? 1 : isRoutine ? 3 : 2,
-    text: `${phrase} is stored, but answered with a timeout`,
+    text: `the operator gets a timeout for ${phrase}, although the write is stored`,
     why: 'A request can time out, or lose its connection, after etcd has committed it.'
   }))

@@ -47,6 +47,6 @@ function draftOf(
     words: [shortResource(resource), moment === 'before' ? 'before' : 'in', then.name],
     rank,
     text: `the operator restarts after this step, and lists ${resource} as they were ${when}`,
-    why: 'A list with resourceVersion=0 may be answered by an API server whose cache is behind.'
+    why: "A list with resourceVersion=0 may be served from an API server's stale cache."
   }
 }

@@ -7,6 +7,6 @@ export const refusals: Planner = outline =>
     ...planned,
     kind: 'refuse',
     rank: isRoutine ? 3 : 2,
-    text: `${phrase} is refused once, with 500`,
-    why: 'An API server answers 500 while etcd elects a leader, or a webhook is down.'
+    text: `the operator gets one 500 error for ${phrase}`,
+    why: 'An API server returns 500 while etcd elects a leader or a webhook is down.'
   }))

@@ -8,6 +8,6 @@ export const restarts: Planner = outline =>
     step,
     words: [],
     rank: role === 'user' ? 1 : 3,
-    text: 'the operator is restarted when all is at rest',
-    why: 'An operator is restarted by each of its own upgrades.'
+    text: 'the operator is restarted after the cluster has settled',
+    why: 'Every upgrade restarts the operator.'
   }))
