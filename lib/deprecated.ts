@@ -1,5 +1,4 @@
-// Deprecated: the host's insides that earlier releases exported. They keep working, but they are not meant for use: start a cluster with
-// `startCluster`. Nothing is added here.
+// Internals that earlier releases exported. They still work, but use `startCluster` instead. Do not add anything here.
 
 export {
   /** @deprecated */ type ClaimedAddresses,

@@ -1,4 +1,4 @@
-// kabuki: what programs import: a cluster for tests, its client, and the verdict on it.
+// The entry point of the package. It exports `startCluster` with its client and checks, and `explore`.
 
 import type { ExploreOptions, ExploreReport } from './testing/explore/index.js'
 
@@ -33,6 +33,6 @@ export {
   type WatchOptions
 } from './testing/index.js'
 
-/** Finds the bugs of an operator by faults, as `kabuki explore` does: `assert.ok(report.ok, report.text)`. Its code is loaded at the first call. */
+/** Injects faults to find bugs in an operator, like `kabuki explore`. Check the result with `assert.ok(report.ok, report.text)`. */
 export const explore = async (options: ExploreOptions): Promise<ExploreReport> =>
   (await import('./testing/explore/index.js')).explore(options)

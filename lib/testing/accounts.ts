@@ -1,17 +1,17 @@
-// Accounts: kubeconfigs for users other than the administrator.
+// Creates kubeconfigs for users other than the administrator.
 //
-// Each has a client certificate, not a token: it holds after `reset()`, and however far the cluster's clock is moved.
+// They use client certificates instead of tokens, so they stay valid after `reset()` and however far the cluster's clock is moved.
 
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { readKubeconfig, writeKubeconfig } from '../cluster/index.js'
 
-/** A service account as `namespace/name`, or any user. `namespace` is the default namespace of its kubeconfig. */
+/** A service account as `namespace/name`, or any user. `namespace` sets the default namespace in the kubeconfig. */
 export type Account = string | { readonly user: string; readonly groups?: readonly string[]; readonly namespace?: string }
 
 type Certify = (client: { user: string; groups: readonly string[] }) => Promise<{ readonly cert: string; readonly key: string }>
 
-/** Resolves to the path of the file, which lies in the cluster's data directory. */
+/** Resolves to the path of the file, which is in the cluster's data directory. */
 export async function kubeconfigFor(
   cluster: { readonly kubeconfig: string; readonly dataDir: string },
   account: Account,

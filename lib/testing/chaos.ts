@@ -1,4 +1,4 @@
-// Chaos: a method for each fault of the catalogue, as `kabuki chaos` has a command for each.
+// Builds `cluster.chaos`, which has one method for each fault that `kabuki chaos` has a command for.
 
 import {
   camelCase,
@@ -16,7 +16,7 @@ type CamelCase<Name extends string> = Name extends `${infer Head}-${infer Rest}`
 type Options<Name extends FaultName> = OptionsOf<Name> & Omit<FaultBase, 'action' | 'targets'>
 type Targets = readonly (string | undefined)[]
 
-/** The targets, and then perhaps the options. Each resolves to what was done, in words. */
+/** Each method takes targets, optionally followed by options, and resolves to a description of what it did. */
 type FaultMethods = {
   readonly [Name in Exclude<FaultName, 'api'> as CamelCase<Name>]: (
     ...said: Targets | readonly [...Targets, Options<Name>]
@@ -25,11 +25,11 @@ type FaultMethods = {
 
 export type ChaosMethods = FaultMethods & {
   slow(delayMs: number, ...targets: Targets): Promise<string>
-  /** A rule for the requests or watches of one client. `targets` may name a component. */
+  /** Adds a rule that fails, delays or holds a client's requests or watches. `targets` may name a component. */
   api(rule: Options<'api'> & { readonly targets?: readonly string[] }): Promise<RuleHandle>
-  /** Any fault as a value. Resolves to its id and to what was hit, too. */
+  /** Injects a fault given as an object. The result includes the fault's id and what it hit. */
   inject(fault: Fault): Promise<Injected>
-  /** The faults in force, and the latest that have ended. */
+  /** Lists the active faults and the ones that ended most recently. */
   list(): Promise<FaultList>
 }
 

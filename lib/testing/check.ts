@@ -1,56 +1,56 @@
-// Check: whether a cluster, and whoever acts in it, kept their promises since it started, or since it was taken back to that.
+// Checks the API's guarantees and the user's invariants, from the start of the cluster or its last reset.
 //
-// The store's own history is the witness, so it does not matter who wrote, in which language, and whether anybody watched.
+// The check reads the store's own history, so it covers the writes of every client, whether or not anyone was watching.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PastParams, PastReply } from '../cluster/index.js'
 import { brokenNow, type Laws, Past, type Shown, type StoredChange, StoredHistory, standing } from '../proof/check/index.js'
 import type { KubernetesObject, ObjectReference } from './client.js'
 
-/** All objects at one moment, as they are stored: those of a kind with several versions in its storage version. */
+/** A snapshot of all stored objects. A kind with several versions appears in its storage version. */
 export interface Moment {
-  /** Its resourceVersion. */
+  /** The resourceVersion of the snapshot. */
   readonly revision: number
-  /** Those of a kind, of all namespaces or of one. */
+  /** Lists the objects of a kind, in one namespace or in all. */
   list(apiVersion: string, kind: string, namespace?: string): KubernetesObject[]
   find(reference: ObjectReference): KubernetesObject | undefined
-  /** As an owner reference names it. */
+  /** Finds an object by uid, for example to follow an owner reference. */
   ofUid(uid: string): KubernetesObject | undefined
   all(): Iterable<KubernetesObject>
 }
 
-/** Says what is wrong at that moment, or nothing. */
+/** An invariant. Returns a description of what is wrong in the snapshot, or `false` or `undefined` if the invariant holds. */
 export type Promised = (now: Moment) => string | false | undefined
 
 export interface CheckOptions {
-  /** What must be so at every moment, each by a sentence that says it. */
+  /** Invariants that must hold at every revision, keyed by a sentence that describes each. */
   readonly always?: Readonly<Record<string, Promised>>
-  /** What it must come to, and stay until this has an answer. */
+  /** Conditions that the cluster must reach. They must all hold at the same time when the check looks at them. */
   readonly eventually?: Readonly<Record<string, Promised>>
-  /** How long it may take to come to that. */
+  /** How long to wait for the `eventually` conditions. Default: 60,000. */
   readonly withinMs?: number
 }
 
 export interface Violation {
-  /** The promise that was broken. */
+  /** The guarantee or invariant that was violated. */
   readonly guarantee: string
-  /** What shows it. */
+  /** The evidence for the violation. */
   readonly excerpt: string
 }
 
 export interface Verdict {
   readonly ok: boolean
   readonly violations: readonly Violation[]
-  /** How many changes of objects were judged. */
+  /** The number of object changes that were checked. */
   readonly changes: number
-  /** All of it, for people. */
+  /** The verdict as human-readable text. */
   readonly text: string
 }
 
 const withinDefaultMs = 60_000
 const pollMs = 100
 
-/** `shown`: what the test's own client was shown. */
+/** `shown` holds the responses that the test's own client received. */
 export async function judge(
   ask: (params: PastParams) => Promise<PastReply>,
   options: CheckOptions,
@@ -78,7 +78,7 @@ export async function judge(
   let open: readonly Violation[] = []
   for (const untilMs = performance.now() + withinMs; ; await sleep(pollMs)) {
     await goOn()
-    // What is wrong is known then: what it would come to says nothing more.
+    // Once an `always` invariant is violated, there is no point in waiting for the others.
     open = past.broken.length > 0 ? [] : brokenNow(atLast, past.now)
     if (open.length === 0 || performance.now() >= untilMs) break
   }
@@ -87,7 +87,7 @@ export async function judge(
   return { ok: violations.length === 0, violations, changes, text: textOf(violations, changes) }
 }
 
-/** What the store has beside objects is left out. */
+/** Skips store entries that are not API objects. */
 export const changesOf = ({ changes }: PastReply): StoredChange<KubernetesObject>[] =>
   changes.flatMap(({ key, revision, object: text }) => {
     const object = text === undefined ? undefined : (JSON.parse(text) as KubernetesObject)

@@ -1,6 +1,6 @@
-// Client: what a test says to a cluster's API: create, read, apply, delete, watch, wait. Whoever needs more has the kubeconfig, for any client library.
+// A small API client for tests. For anything more, use the kubeconfig with any client library.
 //
-// Guarantee: what is not a success is thrown, as an ApiError with upstream's Status. Nothing is retried but reads of `until` and `watch`.
+// An error response is thrown as an ApiError with the Kubernetes Status. Only the reads of `until` and `watch` are retried.
 // biome-ignore-all lint/suspicious/noExplicitAny: what an object holds depends on its kind, which the caller knows.
 
 import type { IncomingMessage } from 'node:http'
@@ -11,7 +11,7 @@ import { objectsIn, readDocuments } from '../kubernetes/yaml/index.js'
 import { escapeForYaml } from '../runtime/std/index.js'
 import { Sightings } from './sightings.js'
 
-/** Any object of the API: what it holds beside these depends on its kind. */
+/** Any API object. Its other fields depend on its kind. */
 export interface KubernetesObject {
   apiVersion: string
   kind: string
@@ -19,7 +19,7 @@ export interface KubernetesObject {
   [field: string]: any
 }
 
-/** Which object: the fields of it that name it. Without a namespace it is in `default`, if its kind has namespaces. */
+/** Identifies an object. For a namespaced kind, the namespace defaults to `default`. */
 export interface ObjectReference {
   readonly apiVersion: string
   readonly kind: string
@@ -27,16 +27,16 @@ export interface ObjectReference {
 }
 
 export interface ListOptions {
-  /** Absent: of all namespaces. */
+  /** Default: all namespaces. */
   readonly namespace?: string
   readonly labelSelector?: string
   readonly fieldSelector?: string
 }
 
 export interface WatchOptions extends ListOptions {
-  /** Only what changed after it. Absent: first an `ADDED` for each object that is there. */
+  /** Reports only changes after this version. By default, the watch starts with an `ADDED` event for each existing object. */
   readonly resourceVersion?: string
-  /** Aborted: the watch ends, without an error. */
+  /** Aborting ends the watch without an error. */
   readonly signal?: AbortSignal
 }
 
@@ -50,7 +50,7 @@ export class ApiError extends Error {
   readonly status: number
   /** Such as `NotFound`, `AlreadyExists`, `Conflict`, `Invalid`. */
   readonly reason: string
-  /** Upstream's Status, as the server sent it. */
+  /** The Kubernetes Status object, as the server sent it. */
   readonly body: unknown
 
   constructor(status: number, body: any) {
@@ -70,7 +70,7 @@ interface Resource {
 const answerTimeoutMs = 30_000
 const untilTimeoutMs = 30_000
 const retryMs = 20
-/** The server closes a connection after 90 s without a request. One that is sent in that moment would fail. */
+/** The server closes a connection after 90 s without a request. A request sent at that moment would fail. */
 const idleTimeoutMs = 30_000
 const fieldManager = 'kabuki'
 
@@ -79,10 +79,10 @@ export class Client {
   readonly #server: URL
   readonly #resources = new Map<string, readonly Resource[]>()
   readonly #watches = new Set<AbortController>()
-  /** Judged by `check`. */
+  /** The responses that this client received, which `check` verifies. */
   readonly sightings = new Sightings()
 
-  /** By a kubeconfig of kabuki's, which is JSON. */
+  /** Takes the path of a kubeconfig that kabuki wrote. Those are JSON files. */
   constructor(kubeconfig: string) {
     const { server, ...certificates } = readKubeconfig(kubeconfig)
     this.#server = server
@@ -108,12 +108,12 @@ export class Client {
     return this.#at(object).then(path => this.request('PUT', path, object))
   }
 
-  /** A merge patch: the object's name, and the fields to change. */
+  /** Sends a merge patch. Pass the fields that identify the object, and the fields to change. */
   patch<T extends KubernetesObject = KubernetesObject>(change: KubernetesObject): Promise<T> {
     return this.#at(change).then(path => this.request('PATCH', path, change, 'application/merge-patch+json'))
   }
 
-  /** Server-side apply, one after the other: of an object, of many, or of manifests as YAML or JSON text. */
+  /** Applies one object, an array of objects, or YAML or JSON text, in order, with server-side apply. */
   async apply(manifests: string | KubernetesObject | readonly KubernetesObject[]): Promise<KubernetesObject[]> {
     const applied: KubernetesObject[] = []
     for (const object of objectsOf(manifests)) {
@@ -123,12 +123,12 @@ export class Client {
     return applied
   }
 
-  /** Asks for its deletion. Something may hold it: `until(reference, object => object === undefined)` waits until it is gone. */
+  /** Requests deletion, which a finalizer can delay. To wait for it, call `until(reference, object => object === undefined)`. */
   async delete(reference: ObjectReference, options: { readonly propagationPolicy?: string; readonly gracePeriodSeconds?: number } = {}) {
     await this.request('DELETE', await this.#at(reference), options)
   }
 
-  /** Resolves to the object when it is as wanted; it is undefined while there is none. Rejects with how it was at the end. */
+  /** Resolves to the object once `isWanted` accepts it. A missing object is `undefined`. A timeout error shows the last state. */
   async until<T extends KubernetesObject = KubernetesObject>(
     reference: ObjectReference,
     isWanted: (object: T | undefined) => unknown,
@@ -142,7 +142,7 @@ export class Client {
     for (;;) {
       const listed = await this.request('GET', `${path}?${query}`).catch(error => {
         if (error instanceof ApiError && error.status < 500) throw error
-        return undefined // The server is away: it comes back, or the time ends.
+        return undefined // The server is down. Retry until the timeout.
       })
       if (listed !== undefined) {
         last = listed.items[0] && { ...listed.items[0], apiVersion, kind }
@@ -163,8 +163,9 @@ export class Client {
   }
 
   /**
-   * Every change of a kind, in order and once: `for await (const { type, object } of client.watch('v1', 'Pod'))`. It begins when the loop does, and goes
-   * on where it was when its stream ends or breaks. Throws an ApiError if the server has forgotten that place (410), or has been away for 30 s.
+   * Yields every change to a kind once, in order: `for await (const { type, object } of client.watch('v1', 'Pod'))`. The watch starts when
+   * the loop does, and resumes where it left off if its stream ends or breaks. Throws an ApiError if that version has expired (410) or the
+   * server has been down for 30 s.
    */
   async *watch<T extends KubernetesObject = KubernetesObject>(
     apiVersion: string,
@@ -178,7 +179,7 @@ export class Client {
     this.#watches.add(ending)
     try {
       const path = `${await this.#pathOf(apiVersion, kind, namespace, undefined)}?${queryOf(selectors)}`
-      // The first events of a watch are in no order of versions, so it could not go on from one of them.
+      // A watch's initial events are not ordered by version, so it could not resume from one of them.
       const listed =
         resourceVersion && resourceVersion !== '0' ? { items: [], metadata: { resourceVersion } } : await this.request('GET', path)
       for (const item of listed.items) if (!ending.signal.aborted) yield { type: 'ADDED', object: { ...item, apiVersion, kind } }
@@ -191,7 +192,7 @@ export class Client {
     }
   }
 
-  /** Any path of the API. Resolves to the answer's JSON, or its text. */
+  /** Sends a request to any API path. Resolves to the response's JSON, or else its text. */
   async request(method: string, path: string, body?: unknown, contentType = 'application/json'): Promise<any> {
     const asked = this.sightings.begin(method, path)
     const response = await this.#send(method, path, body, contentType)
@@ -224,7 +225,7 @@ export class Client {
     }
   }
 
-  /** The events of one stream, until it ends or breaks. If it does not open, that is an `ERROR`. */
+  /** Yields the events of one stream until it ends or breaks. A failure to open it is an `ERROR` event. */
   async *#events(
     path: string,
     signal: AbortSignal
@@ -281,7 +282,7 @@ export class Client {
     return parts.map((part, at) => (at === 0 ? part : encodeURIComponent(part))).join('/')
   }
 
-  /** Kinds come and go: one that is not known is asked for again. */
+  /** Kinds can be added at any time, so an unknown kind triggers discovery again. */
   async #resourceOf(root: string, apiVersion: string, kind: string): Promise<Resource> {
     const find = (): Resource | undefined => this.#resources.get(root)?.find(one => one.kind === kind && !one.name.includes('/'))
     const known = find()
@@ -305,10 +306,10 @@ const queryOf = (parameters: Readonly<Record<string, string | undefined>>): URLS
 const timerMaxMs = 2 ** 31 - 1
 const leftMs = (untilMs: number): number => Math.min(Math.max(0, Math.ceil(untilMs - performance.now())), timerMaxMs)
 
-/** A long number in YAML becomes a bigint, which JSON.stringify refuses. */
+/** A long number in YAML becomes a bigint, which JSON.stringify rejects. */
 const bigintAsNumber = (_name: string, value: unknown): unknown => (typeof value === 'bigint' ? Number(value) : value)
 
-/** Throws an Error if it is no YAML. */
+/** Throws if the text is not valid YAML. */
 export function objectsOf(manifests: string | KubernetesObject | readonly KubernetesObject[]): readonly KubernetesObject[] {
   if (typeof manifests !== 'string') return 'kind' in manifests ? [manifests] : manifests
   return objectsIn(readDocuments(manifests)) as readonly KubernetesObject[]

@@ -1,8 +1,8 @@
-// Define: applies an object that others depend on.
+// Applies an object that other objects depend on.
 
 import type { Client, KubernetesObject } from './client.js'
 
-/** Of a CustomResourceDefinition, it resolves when its kind is served. */
+/** For a CustomResourceDefinition, this waits until the kind is served. */
 export async function define(client: Client, object: KubernetesObject): Promise<void> {
   await client.apply(object)
   if (object.kind === 'CustomResourceDefinition') await client.until(object, made => made?.status?.conditions?.some(isEstablished))

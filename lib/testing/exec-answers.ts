@@ -1,4 +1,4 @@
-// ExecAnswers: how a test tells the API servers what commands in pods answer.
+// Stores a test's canned responses to commands in pods, in a ConfigMap that the API servers read.
 
 import { checkedAnswers, clusterAnswers, type ExecAnswer } from '../kubernetes/exec/index.js'
 import { formatYaml } from '../kubernetes/yaml/index.js'

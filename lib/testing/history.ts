@@ -1,4 +1,4 @@
-// History: the requests that a cluster has served, and those that it serves now.
+// Fetches the requests that a cluster has served, and the ones that are still open.
 
 import type { HistoryOptions, Whose } from '../cluster/index.js'
 import { callControl, controlSocketPath } from '../io/control/node/index.js'
@@ -20,7 +20,7 @@ export async function history({ dataDir }: Located, options: HistoryOptions): Pr
   return (await callControl(controlSocketPath(dataDir), { method: 'history', params: options }, answerTimeoutMs)) as HistoryEntry[]
 }
 
-/** Requests of resources: all of clients, and of components all but their watches. */
+/** Returns open resource requests, except for the watches of built-in components. */
 export async function openRequests({ dataDir }: Located, whose: Whose = {}): Promise<OpenRequest[]> {
   return (await callControl(controlSocketPath(dataDir), { method: 'open', params: whose }, answerTimeoutMs)) as OpenRequest[]
 }

@@ -1,13 +1,13 @@
-// Images: programs of this machine as images of a test's cluster.
+// Builds `cluster.images`, which registers local programs as container images.
 
 import * as path from 'node:path'
 import type { ListedProgram, ProgramOptions } from '../cluster/index.js'
 
-/** As `kabuki image`. `reset()` undoes none of them. */
+/** These methods work like `kabuki image`. `reset()` does not undo them. */
 export interface ImageMethods {
-  /** Makes a program of this machine an image: `add('shop:1', ['node', 'server.js'])`. Pods that wait for it start at once. */
+  /** Registers a local program as an image: `add('shop:1', ['node', 'server.js'])`. Pods that are waiting for it start at once. */
   add(name: string, command: readonly string[], options?: ProgramOptions): Promise<void>
-  /** Its containers go on, but none starts any more. */
+  /** Removes the image. Running containers continue, but no new ones start. */
   remove(name: string): Promise<void>
   list(): Promise<readonly ListedProgram[]>
 }

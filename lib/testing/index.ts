@@ -1,4 +1,4 @@
-// testing: what tests import: `startCluster`, its client, `check`, the folder for envtest.
+// The testing API: `startCluster`, its client, `check`, and the binaries folder for envtest.
 
 export type { HistoryOptions, NamedProgram, NodeOptions, ProgramOptions, ResetOptions } from '../cluster/index.js'
 export type { Exit } from '../io/process/node/index.js'

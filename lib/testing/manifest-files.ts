@@ -1,7 +1,7 @@
-// Manifest files: the objects in files and folders, as operators' repositories keep them.
+// Reads manifests from files and folders. This needs no cluster, so a bad file is reported before one starts.
 //
-// A folder with a `kustomization.yaml` (kubebuilder's `config/crd`) stands for the resources that it lists. Any other folder stands for its YAML and
-// JSON files, or if it has none, for its subfolders. Hidden files are left out. Reading needs no cluster, so a bad file is reported before one starts.
+// A folder with a `kustomization.yaml`, such as kubebuilder's `config/crd`, yields the resources that it lists. Any other folder yields its
+// YAML and JSON files, or its subfolders if it has no such files. Hidden files are skipped.
 
 import * as fs from 'node:fs'
 import { basename, dirname, join } from 'node:path'
@@ -14,7 +14,7 @@ export interface ManifestFile {
   readonly objects: readonly KubernetesObject[]
 }
 
-/** What a kustomization at that path makes of the files that it lists. */
+/** Applies the kustomization at `path` to the files that it lists. */
 export type Customize = (files: readonly ManifestFile[], kustomization: KubernetesObject, path: string) => readonly ManifestFile[]
 
 const kustomizations = ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
@@ -36,7 +36,7 @@ export function manifestFilesIn(option: string, paths: string | readonly string[
 function filesAt(path: string, depthLeft: number, customize: Customize | undefined): readonly ManifestFile[] {
   const found = fs.statSync(path, { throwIfNoEntry: false })
   if (found === undefined) throw new Error(`${path} not found in ${process.cwd()}`)
-  // Each cluster of an exploration reads it anew, and a pipe can be read once.
+  // Each cluster of an exploration reads the file again, and a pipe can be read only once.
   if (!found.isDirectory() && !found.isFile()) throw new Error(`${path} is not a regular file: save the manifests to a file first`)
   if (found.isFile())
     return kustomizations.includes(basename(path)) ? listedBy(path, depthLeft, customize) : [{ path, objects: readObjects(path) }]
@@ -67,7 +67,7 @@ function listedBy(path: string, depthLeft: number, customize: Customize | undefi
 
 const readObjects = (file: string): readonly KubernetesObject[] => objectsIn(documentsOf(file).flat()).map(one => manifestOf(file, one))
 
-/** The object without the metadata that `kubectl get -o yaml` saves and another cluster refuses. Throws an Error that begins with `source`. */
+/** Strips the metadata that `kubectl get -o yaml` saves and other clusters reject. Error messages start with `source`. */
 export function manifestOf(source: string, value: unknown): KubernetesObject {
   const object = value as KubernetesObject | null
   if (typeof object?.kind !== 'string' || typeof object.apiVersion !== 'string')
@@ -76,7 +76,6 @@ export function manifestOf(source: string, value: unknown): KubernetesObject {
   return { ...object, metadata }
 }
 
-/** Its documents, unchecked. Throws an Error that names the file. */
 export function documentsOf(file: string): readonly KubernetesObject[] {
   try {
     return readDocuments(savedText(fs.readFileSync(file))) as readonly KubernetesObject[]

@@ -1,4 +1,4 @@
-// RuleHandle: what a test keeps of a rule of the API: to count its hits, wait until it holds a request, let go, and end it.
+// A test's handle on an API fault rule. It counts hits, waits for held requests, releases them and ends the rule.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FaultList, FaultRecord } from '../faults/index.js'
@@ -12,7 +12,7 @@ const heldTimeoutMs = 30_000
 const lookMs = 10
 
 export class RuleHandle {
-  /** Its name in `kabuki chaos list`. */
+  /** The rule's name in `kabuki chaos list`. */
   readonly id: string
   readonly #rules: Rules
 
@@ -21,17 +21,17 @@ export class RuleHandle {
     this.#rules = rules
   }
 
-  /** How often it has fired, on all apiservers. It answers after the rule has ended too. */
+  /** Counts how often the rule has fired, across all API servers. This also works after the rule has ended. */
   async hits(): Promise<number> {
     return (await this.#record()).hits ?? 0
   }
 
-  /** From how many watches it has kept an event. A watch on which nothing happens is a hit, but misses nothing. */
+  /** Counts the watches that missed an event because of the rule. A watch with no events counts as a hit, but not as missed. */
   async missed(): Promise<number> {
     return (await this.#record()).missed ?? 0
   }
 
-  /** Resolves when it holds at least so many requests or watches. */
+  /** Waits until the rule holds at least `count` requests or watches. */
   async held(count = 1, { timeoutMs = heldTimeoutMs }: { readonly timeoutMs?: number } = {}): Promise<void> {
     for (const untilMs = performance.now() + timeoutMs; ; await sleep(lookMs)) {
       const { text, hits = 0, held = 0, endedMs } = await this.#record()
@@ -43,12 +43,12 @@ export class RuleHandle {
     }
   }
 
-  /** Lets go of what it holds now. The rule stays in force. */
+  /** Releases everything that the rule holds now. The rule stays active. */
   async release(): Promise<string> {
     return (await this.#rules.inject({ action: 'release', targets: [this.id] })).done
   }
 
-  /** Ends the rule, and lets go of what it holds. Says how often it fired. */
+  /** Ends the rule and releases what it holds. Resolves to a message that says how often it fired. */
   async heal(): Promise<string> {
     return (await this.#rules.inject({ action: 'heal', targets: [this.id] })).done
   }

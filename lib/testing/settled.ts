@@ -1,23 +1,23 @@
-// Settled: waits until a cluster and its programs have nothing left to do. The cluster's process does the looking.
+// Waits until a cluster and its programs have nothing left to do. The check itself runs in the cluster's process.
 
 import type { SettleParams, SettleReply } from '../cluster/index.js'
 
 export interface SettledOptions {
-  /** How long nobody may have asked or changed anything. It has to cover the short timers of your program. Default 100, at most 30 000. */
+  /** How long there must be no requests or changes. Make it longer than your program's short timers. Default: 100. Maximum: 30,000. */
   readonly quietMs?: number
-  /** Default 30 000. A quiet that has begun in time is waited out. */
+  /** Default: 30,000. A quiet period that starts before the timeout is allowed to finish. */
   readonly timeoutMs?: number
-  /** False: what pods wait for is left to real time, so it may resolve while they still start or stop. Default true. */
+  /** If false, pods wait in real time, so the call may resolve while they are still starting or stopping. Default: true. */
   readonly skipWaits?: boolean
   readonly signal?: AbortSignal
 }
 
-/** The cluster cannot hear of a signal, or of a program's new pid, while it answers a question. */
+/** Calls are kept short because the cluster cannot learn of an abort or of a program's new pid during one. */
 const questionMs = 1_000
 const quietMsMax = 30_000
 const shownMax = 5
 
-/** Resolves to the store's revision. Rejects with an Error named `TimeoutError`, whose `busy` says who was at work. */
+/** Resolves to the store's revision. Rejects with a `TimeoutError`, whose `busy` field lists what was still active. */
 export async function settled(
   ask: (params: SettleParams) => Promise<SettleReply>,
   programs: () => SettleParams['programs'],

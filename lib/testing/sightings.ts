@@ -1,6 +1,6 @@
-// Sightings: what the API showed a test's client, and when, so that `check` can tell whether an answer was older than it may be.
+// Records the responses that a test's client received and when, so that `check` can detect stale reads.
 //
-// Bounded: of very many the latest are kept. What is asked for in a way that allows old answers is left out.
+// Memory is bounded: only the latest responses are kept. Requests that allow a stale response are not recorded.
 
 import type { Shown } from '../proof/check/index.js'
 
@@ -27,7 +27,7 @@ export class Sightings {
     return this.#shown
   }
 
-  /** Undefined: the answer says nothing that could be judged. */
+  /** Returns undefined if the response to this request cannot be checked. */
   begin(method: string, url: string): Asked | undefined {
     const [path = '', query = ''] = url.split('?')
     const [, group = '', namespace = '', plural = '', own = ''] = (pathForm.exec(path) ?? []).map(part => part && decodeURIComponent(part))
@@ -50,7 +50,7 @@ export class Sightings {
     }))
     const revision = items === undefined ? 0 : Number(metadata?.resourceVersion)
     if (metadata?.continue || objects.some(one => !(one.revision > 0)) || Number.isNaN(revision)) return
-    // The name of what a write makes stands in the answer.
+    // For a write, the object's name comes from the response.
     this.#keep({ ...asked, name: asked.isRead ? asked.name : (objects[0]?.name ?? ''), revision, objects, returnedUs: nowUs() })
   }
 

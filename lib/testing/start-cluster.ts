@@ -1,6 +1,6 @@
-// startCluster: a whole cluster for a test or a program, in a process of its own.
+// Starts a whole cluster for a test or a program, in a separate process.
 //
-// Guarantee: when this process ends, however it ends, the cluster ends too and leaves nothing behind. It does not keep this process alive.
+// However this process exits, the cluster stops too and leaves nothing behind. The cluster does not keep this process alive.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
@@ -26,45 +26,45 @@ import type { Program, Programs } from './run/program.js'
 import type { RunOptions } from './run/run.js'
 import { type SettledOptions, settled } from './settled.js'
 
-/** All as `kabuki up` has it, but for a cluster of one store member and one node. */
+/** The defaults match `kabuki up`, except that the cluster has one store member and one node. */
 export interface StartOptions extends Partial<Omit<ClusterShape, 'images' | 'kubernetesVersion'>> {
-  /** Such as `'1.36'` or `'latest'`. Default: KABUKI_KUBERNETES_VERSION, then that of `dataDir`, then 1.34. */
+  /** For example `'1.36'` or `'latest'`. Default: KABUKI_KUBERNETES_VERSION, then the version stored in `dataDir`, then 1.34. */
   readonly kubernetesVersion?: string | undefined
-  /** JS modules and folders, by `url`; programs of this machine, by `command`. */
+  /** Extra images. Use `url` for a JS module or folder, and `command` for a local program. */
   readonly images?: readonly (Omit<ClusterShape['images'][number], 'program'> | NamedProgram)[]
-  /** Keeps the cluster's data, for another start. Absent: a temporary directory that goes with it. */
+  /** Where to keep the cluster's data for a later start. Default: a temporary directory that is deleted when the cluster stops. */
   readonly dataDir?: string
   /** The first port to try for the API. */
   readonly port?: number
-  /** The first port to try for the page; absent: there is none. */
+  /** The first port to try for the dashboard. Without it, no dashboard is served. */
   readonly pagePort?: number
   readonly timeScale?: number
   /**
-   * CustomResourceDefinitions to begin with: files of YAML or JSON, or folders of them. Of a folder with a `kustomization.yaml`, such as kubebuilder's
-   * `config/crd`, the resources that it lists are taken, without its patches.
+   * CustomResourceDefinitions to install at startup, as YAML or JSON files or folders. If a folder has a `kustomization.yaml`, as
+   * kubebuilder's `config/crd` does, the resources that it lists are installed without its patches.
    */
   readonly crds?: string | readonly string[]
-  /** The seed of all choices that components make by chance. */
+  /** The seed for all random choices that components make. */
   readonly seed?: number
-  /** Any other flags of `kabuki up`, as on its command line: `['--encryption-provider-config=encryption.yaml']`. */
+  /** Any other `kabuki up` flags, written as on the command line: `['--encryption-provider-config=encryption.yaml']`. */
   readonly flags?: readonly string[]
 }
 
-/** The one line that the cluster's process writes. */
+/** The single line of JSON that the cluster's process prints. */
 export type Told =
   | { readonly api: string; readonly page?: string; readonly kubeconfig: string; readonly dataDir: string; readonly error?: never }
   | { readonly error: string }
 
 const historyDefaultMs = 3_600_000 // `check` reads it.
 const stopTimeoutMs = 20_000
-const errorBytesMax = 4_096 // Of what its process wrote, if it says nothing else.
+const errorBytesMax = 4_096 // How much stderr to show if the process reports no error.
 
 export class RunningCluster {
-  /** Where the API is. */
+  /** The URL of the API server. */
   readonly api: string
-  /** The path of a kubeconfig of its administrator, for kubectl and every client library. */
+  /** The path of the administrator's kubeconfig, for kubectl and any client library. */
   readonly kubeconfig: string
-  /** Where a browser finds it, if there is a page. Whoever knows this address may do anything to the cluster. */
+  /** The URL of the dashboard, if one is served. Anyone who knows this URL has full control of the cluster. */
   readonly page: string | undefined
   readonly dataDir: string
   readonly client: Client
@@ -83,29 +83,29 @@ export class RunningCluster {
     this.#ended = ended
   }
 
-  /** Breaks a part of it, or mends it, as `kabuki chaos` does: `break({ action: 'kill', targets: ['control-0/store'] })`. Says what was done. */
+  /** Injects or heals a fault, like `kabuki chaos`: `break({ action: 'kill', targets: ['control-0/store'] })`. Resolves to a summary. */
   async break(what: Fault): Promise<string> {
     return (await this.chaos.inject(what)).done
   }
 
-  /** `reset` goes back to how it is now: what all tests need has been made. */
+  /** Saves the current state as the one that `reset()` restores. Call it after creating what all tests need. */
   async remember(): Promise<void> {
     await this.#ask('remember', {})
   }
 
-  /** A certificate for a server on this machine, such as a webhook; and who vouches for it, which is the webhook's `caBundle`. */
+  /** Issues a certificate for a server on this machine, such as a webhook. `ca` is the issuer, for the webhook's `caBundle`. */
   certificate(): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }> {
     return this.#ask('certify', {}) as Promise<{ cert: string; key: string; ca: string }>
   }
 
-  /** Resolves to the path of a kubeconfig for a service account, as `'shop/till'`, or for any user. It has the rights that are bound to it. */
+  /** Resolves to the path of a kubeconfig for a service account, such as `'shop/till'`, or for any user. RBAC applies to it. */
   kubeconfigFor(account: Account): Promise<string> {
     return kubeconfigFor(this, account, client => this.#ask('certify', { client }) as Promise<{ cert: string; key: string }>)
   }
 
   /**
-   * Runs a program of this machine, such as an operator, with a user of its own: `run(['./bin/manager', '--metrics-bind-address=:{port}'])`. Resolves
-   * when it is started. It ends with the cluster.
+   * Runs a local program, such as an operator, as its own API user: `run(['./bin/manager', '--metrics-bind-address=:{port}'])`. Resolves
+   * once the program has started. The program stops when the cluster does.
    */
   async run(command: readonly string[], options: RunOptions = {}): Promise<Program> {
     const { run } = await import('./run/run.js')
@@ -122,8 +122,8 @@ export class RunningCluster {
   }
 
   /**
-   * Takes the cluster back to how it was when `startCluster` resolved, or at `remember()`, for the next test: what was made since is gone, and what was changed or
-   * deleted is as it was. Resolves to the revision after which the next test begins.
+   * Restores the state from when `startCluster` resolved, or from the last `remember()`. New objects are removed, and changed or deleted
+   * ones are restored. Resolves to the revision after which the next test begins.
    */
   async reset({ clock, faults }: ResetOptions = {}): Promise<number> {
     const { revision } = (await this.#ask('reset', { clock, faults })) as { revision: number }
@@ -132,8 +132,8 @@ export class RunningCluster {
   }
 
   /**
-   * Resolves to the store's revision when the cluster, and the programs that it runs, have nothing left to do. What pods wait for, such as their first
-   * probe, is cut short.
+   * Waits until the cluster and the programs that it runs have nothing left to do, and resolves to the store's revision. Delays in pods,
+   * such as the wait for the first probe, are skipped.
    */
   settled(options: SettledOptions = {}): Promise<number> {
     const programs = () =>
@@ -142,8 +142,8 @@ export class RunningCluster {
   }
 
   /**
-   * Whether all promises were kept since the start, or since `reset()`: those of the API, those of every cluster, and those that you name. Heals what
-   * `chaos` broke, and waits until the cluster has become what was asked for. `assert.ok(verdict.ok, verdict.text)`
+   * Checks the guarantees of the API and the cluster, and your own invariants, since the start or the last `reset()`. It first heals the
+   * faults from `chaos` and waits for the cluster to converge. Use it as `assert.ok(verdict.ok, verdict.text)`.
    */
   async check(options: CheckOptions = {}): Promise<Verdict> {
     await this.chaos.heal() // Not `all`: a node that was terminated stays gone.
@@ -153,43 +153,43 @@ export class RunningCluster {
   }
 
   /**
-   * Says what commands in pods answer instead of running: `[{ command: 'ctl status', stdout: 'ok' }, {}]`. The first answer that matches counts.
-   * It replaces those of an earlier call, and `reset()` undoes it.
+   * Sets canned responses for commands in pods, which then do not run: `[{ command: 'ctl status', stdout: 'ok' }, {}]`. The first match
+   * wins. Each call replaces the previous list, and `reset()` undoes it.
    */
   answerExec(answers: readonly ExecAnswer[]): Promise<void> {
     return storeAnswers(this.client, answers)
   }
 
-  /** Who wrote what since the start, or since `reset()`, and whether it changed anything; in the order in which the requests ended. */
+  /** Lists the writes since the start or the last `reset()`, in order of completion, with their user and whether they changed anything. */
   history(options: HistoryOptions = {}): Promise<HistoryEntry[]> {
     return history(this, options)
   }
 
-  /** A method for each fault: `chaos.kill('store:leader', { forMs: 5_000 })`. */
+  /** Has one method for each fault: `chaos.kill('store:leader', { forMs: 5_000 })`. */
   readonly chaos: ChaosMethods = chaosMethods((method, params) => this.#ask(method, params))
 
-  /** Programs of this machine as images: `images.add('shop:1', ['node', 'server.js'])`. */
+  /** Registers local programs as images: `images.add('shop:1', ['node', 'server.js'])`. */
   readonly images: ImageMethods = imageMethods((method, params) => this.#ask(method, params))
 
-  /** As `kabuki node`. `reset()` undoes both. */
+  /** Adds and removes nodes, like `kabuki node`. `reset()` undoes both. */
   readonly nodes = {
-    /** Resolves to its name when it is ready. */
+    /** Resolves to the node's name once it is ready. */
     add: async (options: NodeOptions = {}): Promise<string> => ((await this.#ask('addNode', options)) as NodeChanged).name,
     remove: async (name: string): Promise<void> => void (await this.#ask('removeNode', { name }))
   }
 
   readonly clock = {
     advance: (advanceMs: number) => this.advance(advanceMs),
-    /** How fast the cluster's time goes. */
+    /** Sets the speed of the cluster's clock. */
     scale: (scale: number) => this.#ask('clock', { scale })
   }
 
-  /** Moves the cluster's time on; all that falls due runs on the way. */
+  /** Moves the cluster's clock forward, running every timer that comes due on the way. */
   async advance(advanceMs: number): Promise<void> {
     await advance(params => this.#ask('clock', params), advanceMs)
   }
 
-  /** Ends it and waits until nothing of it is left. May be called again. */
+  /** Stops the cluster and waits until it is cleaned up. It is safe to call this more than once. */
   async stop(): Promise<void> {
     const programs = [...this.#programs.keys()]
     this.#programs.clear()
@@ -212,11 +212,11 @@ export class RunningCluster {
 
 const answerTimeoutMs = 60_000
 
-/** Resolves when the API serves and every node is Ready. Rejects with what is wrong, and then has left nothing behind. */
+/** Starts a cluster. Resolves when the API is serving and every node is Ready. If that fails, it cleans up and rejects. */
 export async function startCluster({ crds = [], ...options }: StartOptions = {}): Promise<RunningCluster> {
   refuseWindows(process.platform)
-  const definitions = manifestFilesIn('crds', crds) // Before a cluster starts in vain.
-  // What a test runner loads into its own process is none of the cluster's.
+  const definitions = manifestFilesIn('crds', crds) // Report bad files before a cluster starts.
+  // Keep the test runner's loaders and coverage out of the cluster's process.
   const { NODE_OPTIONS: _, NODE_V8_COVERAGE: __, ...env } = process.env
   const given = JSON.stringify({ historyMs: historyDefaultMs, ...options })
   const files = [...(asksForRunc(options) ? [outerUrl] : []), processUrl].map(url => fileURLToPath(url))
@@ -229,7 +229,7 @@ export async function startCluster({ crds = [], ...options }: StartOptions = {})
   child.stderr.setEncoding('utf8').on('data', text => {
     errors = (errors + text).slice(-errorBytesMax)
   })
-  child.stdin.on('error', () => undefined) // It has ended.
+  child.stdin.on('error', () => undefined) // The process has already exited.
   const line = await new Promise<string>(resolve => {
     let text = ''
     child.stdout.setEncoding('utf8').on('data', piece => {
@@ -258,13 +258,12 @@ export async function startCluster({ crds = [], ...options }: StartOptions = {})
   return cluster
 }
 
-/** The last word counts, as on a command line. */
+/** The last flag wins, as on a command line. */
 function asksForRunc({ runtime, flags = [] }: StartOptions): boolean {
   const named = flags.flatMap((word, at) => (word === '--runtime' ? [flags[at + 1]] : (/^--runtime=(.*)/.exec(word)?.[1] ?? [])))
   return (named.at(-1) ?? runtime) === 'runc'
 }
 
-/** Resolves when their kinds are served. */
 async function defineAll(client: Client, { path, objects }: ManifestFile): Promise<void> {
   try {
     for (const object of objects) await define(client, object)

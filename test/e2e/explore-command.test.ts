@@ -1,4 +1,4 @@
-// `kabuki explore` as CI and a person use it, on the example: its reports, the module of its page, accepted findings, bad input and Ctrl-C.
+// Tests `kabuki explore` on the example operator: reports, the steps module from the docs, accepted findings, bad input and Ctrl-C.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-// An operator's timers are real, and nobody tells `explore` of them. It must learn of late writes, wait for late retries, and see through heartbeats.
+// An operator's timers run in real time, unknown to `explore`. It must detect late writes, wait for slow retries and ignore heartbeats.
 
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'

@@ -1,4 +1,4 @@
-// Options of explore() that are refused before a cluster starts.
+// Tests that explore() rejects invalid options before a cluster starts.
 
 import t from 'tap'
 import { explore } from '../../lib/testing/explore/index.js'

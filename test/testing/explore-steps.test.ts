@@ -1,4 +1,4 @@
-// Steps of an exploration, from files as people save them; and what is refused before a cluster starts.
+// Tests how an exploration reads its steps from files, and what it rejects before a cluster starts.
 
 import { join } from 'node:path'
 import t from 'tap'

@@ -1,4 +1,4 @@
-// Installation: what is read from an operator's manifests, in the forms that people have them.
+// Tests what is read from an operator's manifests, in the layouts that real projects use.
 
 import t from 'tap'
 import { webhooksOf } from '../../lib/testing/run/install.js'

@@ -1,4 +1,4 @@
-// Alarms: what the oracles say of a run. All that is wrong in one step is one alarm, led by what is nearest to its cause.
+// Runs the oracles on a run. All symptoms of one step form one alarm, led by the symptom that is closest to the cause.
 
 import { addTo } from '../../runtime/std/index.js'
 import { differencesOf } from './differences.js'
@@ -18,13 +18,13 @@ import { type Reference, readingOf } from './reference.js'
 import type { Phase, RecordedStep, Run } from './run.js'
 import type { State } from './state.js'
 
-/** These compare with the reference, so they have nothing to say of a step that the operator was kept from seeing. */
+/** These oracles compare with the reference, so they skip steps that the operator was prevented from seeing. */
 const oracles: readonly Oracle[] = [state, masked, counts, commands, deaf, drift, restless, refused]
 const ofAnyStep: readonly Oracle[] = [crash, leader, promises]
 
 export interface Alarm {
   readonly oracle: OracleName
-  /** The id of the symptom that leads. Alarms of one cause mostly have the same. */
+  /** The id of the leading symptom. Alarms with the same cause usually share it. */
   readonly key: string
   readonly isNote: boolean
   /** The fault had not fired yet, or there is none. */
@@ -34,7 +34,7 @@ export interface Alarm {
   readonly symptoms: readonly [Symptom, ...Symptom[]]
 }
 
-/** `control`: for a plan that skips a step, a run without faults that left that step out. */
+/** For a plan that skips a step, `control` is a run without faults that omitted that step. */
 export function alarmsOf(reference: Reference, run: Run, control?: Run): Alarm[] {
   const alarms: Alarm[] = []
   for (const step of run.steps)
@@ -47,7 +47,7 @@ export function alarmsOf(reference: Reference, run: Run, control?: Run): Alarm[]
       const ofCause = symptoms[0]?.rank === 'deaf' ? symptoms[0].excuse : undefined
       for (const symptom of symptoms) addTo(byExcuse, ofCause ?? symptom.excuse, symptom)
       const wrong = byExcuse.get(undefined)
-      // Beside something that is wrong, what could be excused is more likely its consequence.
+      // Next to a real problem, an excusable symptom is most likely a consequence of it.
       const groups = wrong === undefined ? [...byExcuse.values()] : [wrong]
       alarms.push(...groups.map(group => alarmOf(context, group as [Symptom, ...Symptom[]])))
       // All that comes after a wrong state follows from it.
@@ -56,7 +56,7 @@ export function alarmsOf(reference: Reference, run: Run, control?: Run): Alarm[]
   return alarms
 }
 
-/** Whether the last step of a run so far has the reference's state, and nothing is still to come. A needless deletion is past. */
+/** Whether the last step so far matches the reference, with nothing left to wait for. Past mistakes, such as a deletion, are ignored. */
 export function isExpected(reference: Reference, run: Run): boolean {
   const step = run.steps.at(-1)
   return step === undefined || step.isUnseen || isRight(reference, run, step, step.restart ?? step)
@@ -91,7 +91,7 @@ function contextOf(reference: Reference, run: Run, step: RecordedStep, phase: Ph
   }
 }
 
-/** It is of use only if the user's own objects are the same in it: a step that makes something cannot be left out. */
+/** The control is usable only if it has the same user objects. A step that creates an object cannot be omitted. */
 function shorterOf(control: Reading, reading: Reading, step: RecordedStep): State | undefined {
   const same = control.run.steps.find(({ name }) => name === step.name)
   const usersOf = (its: Reading, phase: Phase): string =>

@@ -1,4 +1,4 @@
-// Counters: numbers in a status that grow by a timer, such as how often the operator has looked. Like a time, they tell only how long a run took.
+// Detects status numbers that grow on a timer, such as a reconcile count. Like timestamps, they only reflect how long a run took.
 
 import { addTo } from '../../runtime/std/index.js'
 import type { Reading } from './reading.js'
@@ -8,7 +8,7 @@ import { type Fields, fieldsOf, isVital } from './state.js'
 const ticksMin = 4
 const tickingMsMin = 3_000
 
-/** As `key path`: those that grew again and again while nothing else changed. */
+/** Returns the `key path` of each number that kept growing while nothing else changed. */
 export function countersOf(reading: Reading): string[] {
   const everybody = new Set(reading.lives.keys())
   const latest = new Map<string | undefined, Fields>()
@@ -32,7 +32,7 @@ export function countersOf(reading: Reading): string[] {
   return [...counters]
 }
 
-/** The paths of the numbers that grew. Undefined: something else changed too. */
+/** Returns the paths of the numbers that grew, or undefined if something else changed too. */
 function grownIn(before: Fields | undefined, after: Fields | undefined): string[] | undefined {
   if (before === undefined || before.size !== after?.size) return undefined
   const changed = [...after].filter(([path, value]) => before.get(path) !== value)

@@ -1,4 +1,4 @@
-// Differences: in what a state is not the reference's, masks aside.
+// Lists the differences between a state and the reference, ignoring masked values.
 
 import type { Difference } from './oracle.js'
 import type { Expected, Reference } from './reference.js'

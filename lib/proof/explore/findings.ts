@@ -1,5 +1,5 @@
-// Findings: many alarms folded into few, by what differs. A racy bug rings in plans that have nothing to do with it, so a fault is named only
-// if the alarm repeats with it and not without.
+// Merges alarms into findings, grouped by what differs. A race raises alarms in unrelated plans, so a finding blames a fault only if the
+// alarm repeats with that fault and not without it.
 
 import { type Alarm, alarmsOf, isRight } from './alarms.js'
 import { type OracleName, ranks, type Symptom } from './oracle.js'
@@ -11,36 +11,34 @@ import { type Generalising, generalOf } from './siblings.js'
 export interface Trial {
   /** A run with an alarm. */
   readonly first: Run
-  /** The same plan again, with all patience. */
+  /** Repeats of the same plan, with full patience. */
   readonly replays: readonly Run[]
   /** Runs without a fault. For a plan that skips a step, one of them leaves that step out. */
   readonly controls: readonly Run[]
 }
 
 export interface Finding {
-  /** It names what differs, not the plan: `missing:secret:default/web`. */
+  /** Names what differs, not the plan: `missing:secret:default/web`. */
   readonly id: string
-  /** With those of all alarms that are folded in. Which of them leads depends on the plans that were played. */
+  /** The ids of all merged alarms. Which one becomes `id` depends on the plans that ran. */
   readonly ids: readonly string[]
-  /** `note`: no author can mend it, or it did not repeat. `unconfirmed`: it was not played again. */
+  /** A `note` cannot be fixed in the operator, or did not repeat. An `unconfirmed` alarm was not run again. */
   readonly verdict: 'finding' | 'note' | 'unconfirmed'
   readonly oracle: OracleName
   readonly title: string
   readonly step: string
-  /** What differs, the most telling first. No value of a Secret is in any text of a finding. */
+  /** The differences, most significant first. No text in a finding contains a Secret's value. */
   readonly lines: readonly string[]
-  /** The write that did the harm, or that never came. */
+  /** The write that caused the problem, or the one that is missing. */
   readonly harm?: string
-  /** Why it is only a note. */
   readonly why?: string
   readonly isMendedByRestart?: boolean
-  /** Absent: no fault is to blame. */
+  /** Unset if no fault is to blame. */
   readonly plan?: Plan
   readonly withFault: Repeats
   readonly withoutFault: Repeats
-  /** The ids of the other plans that showed it. */
   readonly otherPlans: readonly string[]
-  /** One that shows it. It has Secrets. */
+  /** A run that shows the finding. It contains Secrets. */
   readonly run: Run
 }
 
@@ -55,7 +53,7 @@ interface Sighting {
 }
 
 const linesMax = 8
-/** What shows in so many plans is no accident, even if none of them repeats it. */
+/** A symptom that appears in this many plans is real, even if none of them repeats it. */
 const racySightingsMin = 3
 
 /** Findings come first, and among them those that are nearest to a cause. */
@@ -81,7 +79,7 @@ export function fold(reference: Reference, trials: readonly Trial[]): Finding[] 
   return [...wrong, ...notes].sort((a, b) => order(a) - order(b))
 }
 
-/** Alarms are of one cause if they share a symptom that leads, or if one shows only consequences, and the other has them all. */
+/** Two alarms have the same cause if they share a leading symptom, or if one shows only consequences and the other has them all. */
 function groupsOf(sightings: readonly Sighting[], general: Generalising): Sighting[][] {
   const rankOf = ({ alarm }: Sighting): number => ranks.indexOf(alarm.symptoms[0].rank)
   const groups: { readonly leads: Set<string>; readonly members: Sighting[] }[] = []
@@ -102,13 +100,13 @@ function groupsOf(sightings: readonly Sighting[], general: Generalising): Sighti
   return groups.map(({ members }) => members)
 }
 
-/** A promise says that something is wrong, and the next symptom what. */
+/** A violated invariant shows that something is wrong, and the next symptom shows what. */
 function leadsOf({ symptoms }: Alarm): string[] {
   const rank = symptoms.find(symptom => symptom.rank !== 'promise')?.rank
   return symptoms.filter(symptom => symptom.rank === 'promise' || symptom.rank === rank).map(({ id }) => id)
 }
 
-/** Undefined: the operator was only slow. */
+/** Returns undefined if the operator was only slow. */
 function findingOf(reference: Reference, group: readonly Sighting[], played: readonly Run[]): Finding | undefined {
   const isSure = ({ alarm, run }: Sighting): boolean => run.isPatient === true || alarm.symptoms.some(isLasting)
   const withFault = group.filter(({ alarm }) => !alarm.isBeforeFault)

@@ -1,4 +1,4 @@
-// Harm: the operator's write that brought a difference about, or the write of the reference that would have prevented it and never came.
+// Finds the operator's write that caused a difference, or the write from the reference that is missing and would have prevented it.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { isExtra } from './differences.js'
@@ -14,7 +14,7 @@ export function harmOf({ reading, phase, expected }: StepContext, difference: Di
   const [{ reading: usual, step }] = expected.samples
   const orElse = (write: HistoryEntry | undefined) => keepsFailing(reading, phase) ?? neverCame(usual, write)
   if (path !== undefined) {
-    // A value that the reference had on its way is not the harm. That it stays is.
+    // If the reference also passed through this value, the problem is the missing write that would have replaced it.
     const isOnTheWay = writeThatSet(usual, step, key, path, difference.actual) !== undefined
     const write = isOnTheWay ? undefined : writeThatSet(reading, phase, key, path, difference.actual)
     return didIt(reading, write) ?? orElse(writeThatSet(usual, step, key, path, difference.expected))
@@ -30,7 +30,7 @@ export function harmOf({ reading, phase, expected }: StepContext, difference: Di
     : (didIt(reading, deleted(reading, phase)) ?? orElse(made(usual, step)))
 }
 
-/** The request at which the operator is stuck: its last that failed, if that has failed before and never worked since. */
+/** Describes the request that the operator is stuck on: its last failed one, if that failed repeatedly with no success since. */
 function keepsFailing(reading: Reading, { requests }: Phase): string | undefined {
   const last = requests.findLast(({ code, fault }) => code >= 400 && fault === undefined)
   if (last === undefined) return undefined
@@ -44,7 +44,7 @@ export const didIt = (reading: Reading, write: HistoryEntry | undefined): string
 export const neverCame = (reading: Reading, write: HistoryEntry | undefined): string | undefined =>
   write && `missing write: ${reading.textOf(write)}`
 
-/** The operator's last write in the stretch that gave the field this value. Being made without a field sets nothing. */
+/** Finds the operator's last write in the phase that set the field to this value. Creating an object without the field does not count. */
 function writeThatSet(reading: Reading, phase: Phase, key: string, path: string, value: string | undefined): HistoryEntry | undefined {
   const living = new Set(phase.objects.map(({ metadata }) => metadata.uid ?? ''))
   const changes = phasesOf(reading.run)

@@ -1,4 +1,4 @@
-// explore: what decides when an operator is searched for bugs: plans, the reference, oracles and findings. Pure.
+// The pure logic of `kabuki explore`: plans, the reference, oracles, findings and reports.
 
 export { type Alarm, alarmsOf, isExpected } from './alarms.js'
 export { type Finding, fold, type Trial } from './findings.js'

@@ -1,4 +1,4 @@
-// JUnit: a report for CI systems. A finding is one case that fails, however many plans showed it; each plan is a case too.
+// Formats a report as JUnit XML. Each finding is one failing test case, however many plans showed it, and each plan is a test case too.
 
 import { junitXml, type TestCase } from '../junit/index.js'
 import type { Report, ReportedFinding, ReportedPlan } from './report.js'

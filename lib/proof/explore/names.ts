@@ -1,6 +1,6 @@
-// Names: replaces what is random in the texts of one run: generated names, hashes, uids, addresses and times.
+// Replaces the random parts of a run's strings: generated names, hashes, uids, addresses and times.
 //
-// A uid or an address becomes the key of its object, and says whether that object still exists. So a stale owner or address still shows.
+// A uid or address becomes its object's key, marked if that object no longer exists. So a stale owner or address is still detected.
 
 import { type ApiObject, isMap, nameAlphabet } from '../../kubernetes/object/index.js'
 import { decodeBase64, getOwn, utf8Text } from '../../runtime/std/index.js'
@@ -50,17 +50,16 @@ export class Names {
       for (const pattern of learnt.patterns) for (const word of wordsFilling(pattern, text) ?? []) this.#words.set(word, '*')
   }
 
-  /** Has `*` where it differs by chance. */
+  /** Replaces the random parts of a name with `*`. */
   name(name: string): string {
     return this.#plainWords(name.replace(uids, '*').replace(times, '*'))
   }
 
-  /** `Pod default/web-*`. Objects whose names differ only by chance have one key. */
+  /** Returns a key such as `Pod default/web-*`. Objects whose names differ only in random parts share a key. */
   key({ kind, metadata: { namespace, name = '' } }: ApiObject): string {
     return `${kind} ${namespace ? `${this.name(namespace)}/` : ''}${this.name(name)}`
   }
 
-  /** As it last was. */
   object(uid: string): ApiObject | undefined {
     return this.#objects.get(uid)
   }
@@ -79,7 +78,7 @@ export class Names {
     return this.#plainWords(plain.replace(addresses, address))
   }
 
-  /** Without any value that a Secret had in the run, be it as text or as base64. */
+  /** Redacts every value that a Secret had during the run, in plain text or base64. */
   withoutSecrets(text: string): string {
     const found = [...this.#secrets].filter(secret => text.includes(secret)).sort((a, b) => b.length - a.length)
     return found.reduce((rest, secret) => rest.replaceAll(secret, '<secret>'), text)

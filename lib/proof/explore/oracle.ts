@@ -1,4 +1,4 @@
-// Scene: one step of a run beside what the reference has for it. An oracle looks at a scene, and says what is wrong in it.
+// Defines oracles. An oracle takes one step of a run together with the same step of the reference, and returns the symptoms that it finds.
 
 import type { PlanKind } from './plan.js'
 import type { Reading } from './reading.js'
@@ -11,21 +11,21 @@ export interface StepContext {
   readonly expected: Expected
   readonly reading: Reading
   readonly step: RecordedStep
-  /** The step itself, or the restart at rest after it. */
+  /** The step itself, or the restart that followed it. */
   readonly phase: Phase
   /** The fault, once it has fired. */
   readonly fault: PlanKind | undefined
   readonly isStepOfFault: boolean
-  /** The operator never saw this earlier step, so it may rightly have done less than in the reference. */
+  /** An earlier step that the operator never saw, so it may correctly have done less than in the reference. */
   readonly unseen: RecordedStep | undefined
-  /** That was the step before this one. */
+  /** The unseen step came directly before this one. */
   readonly isAfterUnseen: boolean
   /** The state at this step in a run that left that step out. */
   readonly shorter: State | undefined
   readonly differences: readonly Difference[]
 }
 
-/** Without a path it is in the number of objects. Otherwise a value that is undefined is absent. */
+/** Without a path, the values are object counts. With a path, undefined means that the field is absent. */
 export interface Difference {
   readonly key: string
   readonly path?: string
@@ -54,17 +54,17 @@ export const ranks = ['promise', 'process', 'deaf', 'finalizer', 'object', 'rest
 
 export interface Symptom {
   readonly oracle: OracleName
-  /** Says what is wrong, and nothing of the plan, the step or a value. */
+  /** Identifies what is wrong, independently of the plan, the step and any values. */
   readonly id: string
   readonly rank: (typeof ranks)[number]
   readonly title: string
   /** The title with its details. */
   readonly line: string
-  /** It may still come right: an operator that is only slow shows it too. */
+  /** The symptom may go away, because an operator that is only slow shows it too. */
   readonly mayHeal: boolean
-  /** Why it is only a note. */
+  /** If set, the reason why this is only a note. */
   readonly excuse?: string | undefined
-  /** The write that did it, or that never came. It is only asked of the symptom that leads a finding. */
+  /** Describes the write that caused the symptom, or the one that is missing. It is computed only for findings. */
   readonly harm?: () => string | undefined
 }
 

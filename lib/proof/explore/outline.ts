@@ -1,4 +1,4 @@
-// Outline: what all runs of the reference have in common, step by step. Plans are made from it alone, so each has a fair chance to fire.
+// Extracts what all reference runs have in common, step by step. Plans are built from this outline alone, so that each is likely to fire.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
@@ -22,19 +22,18 @@ export interface StepOutline {
   readonly watched: readonly string[]
   /** The watched resources that anybody changed. */
   readonly changed: readonly string[]
-  /** Those of which an object was deleted. */
+  /** The watched resources in which an object was deleted. */
   readonly deleted: readonly string[]
-  /** Those that the step itself changed. */
+  /** The watched resources that the step itself changed. */
   readonly applied: readonly string[]
-  /** Those that the operator has listed with `resourceVersion=0` so far. */
+  /** The resources that the operator has listed with `resourceVersion=0` so far. */
   readonly listedAtAnyVersion: readonly string[]
   /** A finalizer held back what the step deleted. */
   readonly waitsForFinalizer: boolean
-  /** What the operator has made so far, and is still there. */
+  /** The objects that the operator has created so far and that still exist. */
   readonly children: readonly Made[]
 }
 
-/** An object that the operator made. */
 export interface Made {
   readonly resource: string
   readonly namespace: string

@@ -1,22 +1,22 @@
-// Patience: how long a quiet operator gets to mend a difference when an alarm is played again.
+// Decides how long an idle operator gets to fix a difference when an alarm is being confirmed.
 //
-// When time is short, what is left has to do. But an operator that is only waiting for a timer must not be blamed: then it gets all its
-// patience, the time ends first, and the alarm stays unconfirmed.
+// When time is short, it gets the time that is left. But an operator that may be waiting to retry must not be blamed, so it gets the full
+// patience. The time limit then expires first, and the alarm stays unconfirmed.
 
 import type { Run } from './run.js'
 
 export interface Allowance {
-  /** All that the user grants. */
+  /** The full patience that the user allows. */
   readonly patienceMs: number
-  /** That of a first playing. */
+  /** The patience of a plan's first run. */
   readonly shortPatienceMs: number
-  /** What there is left to wait in, once the steps have been played again. */
+  /** The time left for waiting after the steps have been repeated. */
   readonly leftMs: number
-  /** In some plan the operator has come right only after a long silence. */
+  /** In some plan, the operator recovered only after a long idle period. */
   readonly hasHealedLate: boolean
 }
 
-/** Longer than the usual 30 s after which an operator looks again. */
+/** Longer than the usual requeue interval of 30 s. */
 export const usualTimerMsMax = 35_000
 
 export function patienceFor({ steps }: Pick<Run, 'steps'>, { patienceMs, shortPatienceMs, leftMs, hasHealedLate }: Allowance): number {

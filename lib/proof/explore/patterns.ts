@@ -1,4 +1,4 @@
-// Patterns: texts with `*` where runs differ by chance, learnt from what several runs have in the same place.
+// Learns patterns with `*` for random words, by comparing the strings that several runs have in the same place.
 
 export const words = /[a-zA-Z0-9]+/g
 /** A shorter word is an ordinal or a count. If runs differ in it, they differ. */
@@ -24,7 +24,7 @@ export function patternsOf(runs: readonly (readonly string[])[]): string[] {
   return [...fillings].filter(([, ofRuns]) => ofRuns.some(a => ofRuns.some(b => areApart(a, b)))).map(([pattern]) => pattern)
 }
 
-/** The words of the text for which the pattern has `*`. Undefined if it does not match. */
+/** Returns the words of the text that match the pattern's `*`, or undefined if the text does not match. */
 export function wordsFilling(pattern: string, text: string): string[] | undefined {
   const wanted = pattern.match(/[a-zA-Z0-9]+|./gs) ?? []
   const given = text.match(/[a-zA-Z0-9]+|./gs) ?? []

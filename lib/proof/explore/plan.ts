@@ -1,4 +1,4 @@
-// Plan: one fault, and where in the steps it strikes. It names a request by what it means, never by its number in the run or by a time.
+// A plan is one fault and the point in the steps where it is injected. It identifies a request by content, never by position or time.
 
 export type PlanKind = 'kill' | 'refuse' | 'lose' | 'late' | 'gap' | 'break' | 'down' | 'old-list' | 'leader' | 'drift' | 'restart'
 
@@ -12,21 +12,21 @@ export interface Plan {
   readonly text: string
   /** Why a real cluster can do that. */
   readonly why: string
-  /** The write that is hit. Of `late`: the write from which the watch is late; without one it is late for the whole step. */
+  /** The write that the fault hits. For `late`, the watch is delayed from this write on, or for the whole step if this is unset. */
   readonly write?: WriteName
-  /** The resource whose watch or list is hit, as RBAC names it: `statefulsets.apps`. Several have commas between them. Absent: all. */
+  /** The comma-separated resources whose watch or list is hit, as RBAC names them: `statefulsets.apps`. Default: all. */
   readonly resource?: string
-  /** Of `drift`: what is deleted or edited once the step is at rest. */
+  /** For `drift`, the child that is deleted or edited after the step has settled. */
   readonly child?: Child
-  /** The operator never sees the state after `step`. The next that it sees is the state after the step that follows. */
+  /** The operator never sees the state after `step`, only the state after the following step. */
   readonly skips?: true
-  /** Of `break`: what becomes of the watches. */
+  /** For `break`, how the watches end. */
   readonly how?: 'end' | 'reset' | 'expire' | 'silence'
-  /** Of `old-list`: the list shows the resource as it was before that step, or right after the step was applied. */
+  /** For `old-list`, the list shows the resource as it was before this step, or right after the step was applied. */
   readonly asOf?: { readonly step: string; readonly moment: 'before' | 'applied' }
-  /** The cache catches up while the operator's next write is on its way, and not when the operator is at rest. */
+  /** The cache catches up during the operator's next write, instead of when the operator is idle. */
   readonly wakes?: true
-  /** The run ends with this step, if all goes well. Absent: with that of the fault. */
+  /** The step that ends the run if all goes well. Default: the step with the fault. */
   readonly lastStep?: string
 }
 
@@ -35,18 +35,18 @@ export interface WriteName {
   /** With its group and subresource: `widgets.example.com/status`. */
   readonly resource: string
   readonly namespace: string
-  /** Has `*` where it differs by chance. */
+  /** Random parts are replaced with `*`. */
   readonly name: string
-  /** Among such writes of this step that change something, from 1. */
+  /** The position among the step's matching writes that change something, starting at 1. */
   readonly nth: number
 }
 
 export interface Child {
   readonly resource: string
   readonly namespace: string
-  /** Has `*` where it differs by chance. */
+  /** Random parts are replaced with `*`. */
   readonly name: string
   readonly how: 'delete' | 'edit'
-  /** Of an edit: the field, such as `['spec', 'replicas']`. */
+  /** The field to edit, such as `['spec', 'replicas']`. */
   readonly path?: readonly string[]
 }

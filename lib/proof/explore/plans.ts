@@ -1,4 +1,4 @@
-// Plans: all faults that are worth playing against one operator, the likeliest to find a bug first.
+// Lists all faults that are worth trying on an operator, starting with the ones most likely to find a bug.
 
 import type { Outline } from './outline.js'
 import type { Plan } from './plan.js'
@@ -16,7 +16,7 @@ import { refusals } from './plans/refuse.js'
 import { restarts } from './plans/restart.js'
 
 const planners: readonly Planner[] = [
-  secondLeaders, // They wait for a lease to run out, which costs nothing while others are played.
+  secondLeaders, // These wait for a lease to expire, which costs nothing while other plans run.
   kills,
   oldLists,
   lostAnswers,
@@ -29,7 +29,7 @@ const planners: readonly Planner[] = [
   drifts
 ]
 
-/** So many of the likeliest plans go on for one more step. All plans of a small operator do. */
+/** This many of the likeliest plans continue for one more step. For a small operator, that covers all plans. */
 const goingOnMax = 80
 
 /** Within a rank the kinds take turns, so that a short exploration tries some of each. */
@@ -55,7 +55,7 @@ export function plansOf(outline: Outline, { allGoOn = false } = {}): Plan[] {
     .map(({ plan }, place) => withLastStep(outline, plan, allGoOn || place < goingOnMax))
 }
 
-/** Once the state is as in the reference, only what the operator keeps in memory can still be wrong. That shows in the steps that follow. */
+/** Once the state matches the reference, only the operator's memory can still be wrong. That shows in the following steps. */
 function withLastStep({ steps }: Outline, plan: Plan, isLikely: boolean): Plan {
   const next = steps.findIndex(({ name }) => name === plan.step) + (plan.skips ? 2 : 1)
   // What a new process has forgotten may be missed only when the objects are deleted.

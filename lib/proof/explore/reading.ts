@@ -1,5 +1,4 @@
-// Reading: a run in the form in which it is compared with others: its states, the lives of its objects, and its commands, all with random
-// values replaced. Results are cached.
+// Normalizes a run for comparison: its states, object lifetimes and commands, with random values replaced. Results are cached.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { type ApiObject, isCustom } from '../../kubernetes/object/index.js'
@@ -10,14 +9,13 @@ import { objectName } from './requests.js'
 import { type Phase, phasesOf, type RecordedStep, type Run } from './run.js'
 import { isDerived, type State, stateOf } from './state.js'
 
-/** What is random or ignored in all runs of one exploration. It is learnt from those without faults. */
+/** What is random or ignored in all runs of an exploration. It is learned from the runs without faults. */
 export interface Vocabulary {
   readonly names: NamePatterns
   /** Commands in pods, with `*` for their random words. */
   readonly commands: readonly string[]
-  /** The user's patterns of what does not count. */
   readonly ignore: readonly string[]
-  /** `key path` of the numbers that grow by a timer. They do not count either. */
+  /** The `key path` of each number that grows on a timer. These are ignored too. */
   readonly counters: readonly string[]
 }
 
@@ -28,20 +26,20 @@ export interface Life {
   readonly key: string
   readonly kind: string
   readonly isCustom: boolean
-  /** Absent: it was there before the run. */
+  /** Unset if the object existed before the run. */
   readonly born?: { readonly phase: Phase; readonly revision: number }
   ended?: { readonly phase: Phase; readonly revision: number }
-  /** The operator's requests, if it was the operator that did it. */
+  /** The requests that created and deleted the object, if the operator sent them. */
   readonly creation?: HistoryEntry | undefined
   deletion?: HistoryEntry | undefined
-  /** It was made for an owner that was gone or going, so the garbage collector takes it. */
+  /** The object was created for an owner that was deleted or terminating, so it will be garbage collected. */
   readonly isDoomed: boolean
 }
 
 /** How often one command ran. Pods whose names differ only in a generated part count for the same command. */
 export interface Executions {
   readonly pods: number
-  /** In each of them. */
+  /** The number of times per pod. */
   readonly times: number
 }
 
@@ -90,19 +88,18 @@ export class Reading {
     return this.lives.get(metadata.uid ?? '')
   }
 
-  /** Those that ended in the stretch. */
   endedIn(phase: Phase): Life[] {
     return [...this.lives.values()].filter(({ ended }) => ended?.phase === phase)
   }
 
-  /** The custom objects of the user's that the step deleted, and that the operator then made anew. */
+  /** Returns the user's custom objects that the step deleted and the operator then recreated. */
   revivedIn(phase: Phase): Life[] {
     const deleted = this.endedIn(phase).filter(({ isCustom, born, creation }) => isCustom && born !== undefined && creation === undefined)
     const made = [...this.lives.values()].filter(({ born, creation }) => born?.phase === phase && creation !== undefined)
     return made.filter(({ key, ended }) => ended?.phase !== phase && deleted.some(life => life.key === key && !key.includes('*')))
   }
 
-  /** By their text, as `exec default/web-0: reload`. */
+  /** The keys look like `exec default/web-0: reload`. */
   commands(phase: Phase): ReadonlyMap<string, Executions> {
     const known = this.#commands.get(phase)
     if (known !== undefined) return known

@@ -1,7 +1,7 @@
-// Reference: what the steps lead to without any fault, learnt from runs that agree.
+// Learns the reference, which is the result of the steps without any fault, from runs that agree.
 //
-// Values in which these runs differ are masked. That an object may be absent is never learnt, nor that work may be left undone: a run that
-// was cut short, or that a bug struck, is an outlier and teaches nothing.
+// Values that differ between these runs are masked. A missing object or unfinished work is never masked: a run that was cut short or hit a
+// bug is an outlier and is ignored.
 
 import { addTo } from '../../runtime/std/index.js'
 import { countersOf } from './counters.js'
@@ -13,14 +13,14 @@ import { isVital, type State } from './state.js'
 export interface Reference {
   /** The complete runs that agree. */
   readonly runs: readonly Run[]
-  /** What differs by chance, for people: `Secret default/web .data.password`. What Kubernetes itself makes by chance is not listed. */
+  /** The masked values, for the report: `Secret default/web .data.password`. Values that Kubernetes itself randomizes are not listed. */
   readonly masks: readonly string[]
-  /** All runs that it was learnt from, outliers too. */
+  /** All input runs, including outliers. */
   readonly given: readonly Run[]
   readonly vocabulary: Vocabulary
   /** `key path` of the fields that may have any value. */
   readonly anyValue: ReadonlySet<string>
-  /** By the name of the step. */
+  /** Keyed by step name. */
   readonly steps: ReadonlyMap<string, Expected>
 }
 
@@ -42,11 +42,11 @@ export type Learnt =
   | { readonly reference?: undefined; readonly differences: readonly string[] }
 
 const agreeingMin = 3
-/** From so many runs on, it is enough that their states agree. An operator that polls its pods never runs the same commands twice. */
+/** With this many runs, it is enough that their states agree. An operator that polls its pods never runs the same commands twice. */
 const lenientFrom = 6
 const differencesMax = 12
 
-/** `runs`: all that had no fault. Those that ended early only add masks. */
+/** Takes all runs without a fault. Runs that ended early only add masks. */
 export function learn(runs: readonly Run[], { ignore = [] }: { readonly ignore?: readonly string[] | undefined } = {}): Learnt {
   const vocabulary = vocabularyOf(runs, ignore)
   const length = Math.max(...runs.map(({ steps }) => steps.length))
@@ -76,7 +76,7 @@ export function learn(runs: readonly Run[], { ignore = [] }: { readonly ignore?:
   return { differences }
 }
 
-/** The first step by which no two of the runs have had the same states. More runs would hardly find a majority then. */
+/** Returns the first step by which every run differs from every other. More runs are then unlikely to produce a majority. */
 export function splitOf(
   runs: readonly Run[],
   { ignore = [] }: { readonly ignore?: readonly string[] | undefined } = {}
@@ -89,7 +89,7 @@ export function splitOf(
   return runs[0]?.steps.find((_, at) => isSplit(at))?.name
 }
 
-/** That a deleted object comes back is wrong even if most runs show it, as they may on a busy machine. Their steps before it still count. */
+/** Recreating a deleted object is wrong even if most runs do it, as they may on a busy machine. The steps before it still count. */
 function untilRevival(reading: Reading, vocabulary: Vocabulary): Reading {
   const { run } = reading
   const at = run.steps.findIndex(step => reading.revivedIn(step).length > 0)
@@ -106,12 +106,12 @@ export function readingOf({ vocabulary }: Reference, run: Run): Reading {
   return reading
 }
 
-/** The name of one of the run's objects, with `*` where it differs by chance. */
+/** Returns an object's name with its random parts replaced by `*`. */
 export const plainName = (reference: Reference, run: Run, name: string): string => readingOf(reference, run).names.name(name)
 
 /**
- * The last state of a run as one text. While it stays the same, whatever is written changes only times, counters or what is ignored. A run with a
- * reference has only that one's counters, so that a loop which a fault sets off still shows.
+ * Returns a run's last state as one string, which writes to timestamps, counters and ignored fields do not change. A run with a reference
+ * uses only the reference's counters, so that a loop caused by a fault is still detected.
  */
 export function stateText(
   run: Run,
@@ -219,7 +219,7 @@ function masksOf(agreeing: readonly Reading[], vocabulary: Vocabulary): Pick<Ref
       for (const [key, { fields }] of state) for (const [path, value] of fields) addTo(values, `${key} ${path}`, value)
     for (const [field, all] of values) if (new Set(all).size > 1) anyValue.add(field)
     const optional = new Set([...values].filter(([, all]) => all.length < samples.length).map(([field]) => field))
-    // The keys of a map and the names in a list can be by chance too.
+    // Map keys and the names in a list can be random too.
     const patterns = optional.size === 0 ? [] : patternsOf(samples.map(({ state }) => fieldsIn(state)))
     const patternOf = (field: string): string | undefined => patterns.find(pattern => wordsFilling(pattern, field) !== undefined)
     for (const field of optional) shown.add(`${patternOf(field) ?? field} (may be absent)`)

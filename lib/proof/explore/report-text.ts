@@ -1,6 +1,6 @@
-// Report text: a report for people, at 80 columns. What matters most stands last, where a terminal and a CI log show it.
+// Formats a report as text, 80 columns wide. The most important part comes last, where a terminal or a CI log shows it.
 //
-// Ids, paths and commands are never broken, so that they can be pasted. No text of a user begins a line of its own.
+// Ids, paths and commands are never wrapped, so they can be pasted. User-supplied text never starts a line.
 
 import { folded, formatDuration, listed, printable, printableLine } from '../../runtime/std/index.js'
 import { counted, hasFired, type Refusal, type Report, type ReportedFinding, type ReportedPlan } from './report.js'
@@ -29,7 +29,7 @@ export function reportText(report: Report): string {
   return printable(sections.flatMap(lines => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n'))
 }
 
-/** `head` stands before the first line, and the others begin below its end. */
+/** Prefixes the first line with `head`, and indents the other lines to match. */
 const hanging = (head: string, text: string, indent = head.length): string[] =>
   folded(printableLine(text), width - Math.max(indent, head.length))
     .split('\n')
@@ -60,7 +60,7 @@ function learntLines({ steps, references, masks }: Report): string[] {
 function rightsSections({ rights, plans }: Report): string[][] {
   if (rights === undefined) return []
   const lacked = rights.lacked.map(({ verb, resource, namespace, plan }) => {
-    return `${verb} ${resource}${namespace === '' ? '' : ` in ${namespace}`}, ${plan === undefined ? 'even without faults' : `in plan ${plan}`}`
+    return `${verb} ${resource}${namespace === '' ? '' : ` in ${namespace}`}, ${plan === undefined ? 'with no fault' : `in plan ${plan}`}`
   })
   const unused = rights.unused.map(({ role, resource, verbs }) => `${role}: ${verbs.join(', ')} ${resource}`)
   return [
@@ -129,7 +129,7 @@ function summaryLines(report: Report): string[] {
     .flatMap(text => hanging('', text))
 }
 
-/** By the kind of fault, with which an id begins. */
+/** Counts the plans that did not run by their kind, which is the first part of the id. */
 function leftOutOf({ plans, ended }: Report): string {
   const kindOf = ({ id }: ReportedPlan): string => id.replace(/:.*/, '')
   const left = ended === 'listed' ? [] : plans.filter(({ outcome }) => outcome === 'not-played')

@@ -1,37 +1,36 @@
-// Report: what came of an exploration, as `-o json` prints it.
+// Builds the report of an exploration, which `-o json` prints. It contains no runs, and so no Secret values.
 //
-// Guarantee: it passes only if a fault fired, no alarm and no plan was left undecided, and the time did not end after only a few
-// plans. It holds no run, and so no value of a Secret.
+// The result is `passed` only if a fault fired, no alarm or plan is undecided, and enough plans ran before the time limit.
 
 import type { Finding, Repeats } from './findings.js'
 import type { Plan } from './plan.js'
 import type { RightsReport } from './rights.js'
 
 export interface Report {
-  /** `failed`: there are findings. `error`: it could not tell, and `doubts` or `error` say why. */
+  /** `failed` means that there are findings. `error` means that there is no verdict, and `doubts` or `error` explains why. */
   readonly result: 'passed' | 'failed' | 'error'
-  /** `listed`: no plan was to be played. `error`: the input was refused. */
+  /** `listed` means that the plans were only listed. `error` means that the input was rejected. */
   readonly ended: 'done' | 'listed' | 'time' | 'interrupted' | 'error'
   readonly tookMs: number
-  /** With those that kabuki adds. */
+  /** The step names, including the steps that kabuki adds. */
   readonly steps: readonly string[]
-  /** How many runs without faults agree. */
+  /** The number of runs without faults that agree. */
   readonly references: number
-  /** What differs among them by chance, and is not compared. */
+  /** The values that vary between those runs, and so are not compared. */
   readonly masks: readonly string[]
   readonly findings: readonly ReportedFinding[]
-  /** Alarms that there was no time to play again. */
+  /** Alarms that there was no time to confirm. */
   readonly unconfirmed: readonly ReportedFinding[]
   readonly accepted: readonly ReportedFinding[]
-  /** What no author can mend, or did not repeat. */
+  /** Differences that cannot be fixed in the operator, or that did not repeat. */
   readonly notes: readonly ReportedFinding[]
-  /** Accepted ids that no plan showed. It is empty unless all plans were played. */
+  /** Accepted ids that no plan reproduced. This is empty unless all plans ran. */
   readonly notFound: readonly string[]
   readonly plans: readonly ReportedPlan[]
   readonly rights?: RightsReport
-  /** What limited the exploration. */
+  /** Messages about anything that limited the exploration. */
   readonly notices: readonly string[]
-  /** Why no findings would not mean that it passed. */
+  /** The reasons why the exploration cannot pass even if it has no findings. */
   readonly doubts: readonly string[]
   readonly error?: Refusal
 }
@@ -43,15 +42,15 @@ export interface ReportedFinding {
   readonly step: string
   readonly differences: readonly string[]
   readonly harm?: string
-  /** Why it is only a note. */
+  /** For a note, the reason why it is not a finding. */
   readonly why?: string
-  /** Absent: it needs no fault. */
+  /** Unset if the problem occurs without a fault. */
   readonly plan?: { readonly id: string; readonly step: string; readonly fault: string; readonly why: string }
   readonly withFault: Repeats
   readonly withoutFault: Repeats
   readonly isMendedByRestart?: boolean
   readonly otherPlans: readonly string[]
-  /** The command line that plays it again, and the paths of its files. */
+  /** The command line that reproduces the finding. */
   readonly replay?: string
   readonly log?: string
   readonly trace?: string
@@ -68,13 +67,13 @@ export interface ReportedPlan {
 export interface Refusal {
   readonly reason: string
   readonly message: string
-  /** What to try. May be empty. */
+  /** A suggested fix. It may be empty. */
   readonly advice: string
-  /** The operator's first and last lines. May be empty. */
+  /** The first and last lines of the operator's output. It may be empty. */
   readonly output: string
 }
 
-/** What the player hands over. */
+/** The raw result of an exploration. */
 export interface Explored {
   readonly ended: 'done' | 'time' | 'interrupted'
   readonly reference:
@@ -92,11 +91,11 @@ export interface Reporting {
   readonly accepted: readonly string[]
   /** Whether all plans were asked for, some, or only their list. */
   readonly asked: 'all' | 'some' | 'list'
-  /** Where the reader finds more of a finding. */
+  /** Returns the replay command and the file paths for a finding. */
   readonly pointers: (finding: Finding) => Pick<ReportedFinding, 'replay' | 'log' | 'trace'>
 }
 
-/** When the time ends, half of the plans are enough for a verdict, and of many plans this number: the likeliest are played first. */
+/** At the time limit, a verdict needs half of the plans or this many, whichever is fewer. The likeliest plans run first. */
 const enoughPlans = 50
 
 export const hasFired = ({ outcome }: ReportedPlan): boolean => outcome !== 'not-fired' && outcome !== 'not-played'

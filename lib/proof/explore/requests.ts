@@ -1,10 +1,10 @@
-// Requests: how plans and rules speak of the entries of a cluster's history.
+// Names and classifies the entries of a cluster's request history, for plans and fault rules.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 
 type About = Pick<HistoryEntry, 'apiGroup' | 'resource' | 'subresource'>
 
-/** Who applies the steps. */
+/** The user that applies the steps. */
 export const stepsUser = 'kubernetes-admin'
 
 /** `statefulsets.apps`. */

@@ -1,7 +1,7 @@
-// Rights: what an operator asked for over all its runs, against what its roles give it.
+// Compares the operator's requests across all runs with its roles. Memory use does not grow with the number of runs.
 //
-// A right that it lacks only under a fault lies on a path of failure, which its author has probably never seen. A right that it never used may still
-// be needed by something that the steps do not do. What is kept does not grow with the number of runs.
+// A permission that is missing only under a fault is on an error path that the author has probably never seen. An unused permission may
+// still be needed for something that the steps do not cover.
 
 import type { Asked, HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { targetOf } from './requests.js'
@@ -10,7 +10,7 @@ import { targetOf } from './requests.js'
 export interface BoundRole {
   readonly kind: string
   readonly name: string
-  /** Where it holds. Absent: everywhere. */
+  /** Unset if the role applies cluster-wide. */
   readonly namespace?: string | undefined
   readonly rules: readonly Rule[]
 }
@@ -24,22 +24,22 @@ export interface RightsReport {
 
 export interface LackedRight {
   readonly verb: string
-  /** As `deployments.apps` or `pods/exec`. */
+  /** For example `deployments.apps` or `pods/exec`. */
   readonly resource: string
-  /** '': in all namespaces, or the resource has none. */
+  /** Empty for a request across all namespaces, or for a cluster-scoped resource. */
   readonly namespace: string
-  /** The first plan that showed it. Absent: it is lacked without any fault too. */
+  /** The first plan that needed the permission. Unset if it is also needed without a fault. */
   readonly plan?: string
 }
 
 export interface UnusedRights {
-  /** As `ClusterRole/manager-role`. */
+  /** For example `ClusterRole/manager-role`. */
   readonly role: string
   readonly resource: string
   readonly verbs: readonly string[]
 }
 
-/** The objects that are remembered for one right. Generated names would grow without end, so beyond this a right counts as used everywhere. */
+/** The most objects tracked per permission. Generated names are unbounded, so beyond this a permission counts as used everywhere. */
 const placesMax = 256
 const lackedMax = 1_000
 
@@ -53,7 +53,7 @@ export class Rights {
   readonly #uses = new Map<string, Use>()
   readonly #lacked = new Map<string, LackedRight>()
 
-  /** `entries`: the operator's history of one run, with its reads. `plan`: undefined for a run without faults. */
+  /** `entries` holds the operator's requests in one run, including reads. `plan` is undefined for a run without faults. */
   add(entries: readonly HistoryEntry[], plan: string | undefined): void {
     for (const entry of entries) {
       if (entry.denied === undefined) this.#served(entry)
@@ -72,7 +72,7 @@ export class Rights {
     this.#use(verb, apiGroup, resource, namespace, name)
     // An apply or an update that finds no object needs the right to create it.
     if (changes.some(({ type }) => type === 'created')) this.#use('create', apiGroup, resource, namespace, name)
-    // Who writes a role, or binds one, must hold its rules, or else these two verbs.
+    // Writing or binding a role requires either all of its permissions or one of these two verbs.
     if (changes.length > 0 && apiGroup === 'rbac.authorization.k8s.io' && entry.granted === undefined && !verb.startsWith('delete')) {
       const given = resource.endsWith('bindings') ? 'bind' : 'escalate'
       for (const roles of ['roles', 'clusterroles']) this.#use(given, apiGroup, roles, namespace, '*')
@@ -115,7 +115,7 @@ export class Rights {
   }
 }
 
-/** client-go tries an exec over WebSocket, which is a `get`, and if that is refused over SPDY, which is a `create`. */
+/** client-go tries an exec over WebSocket, which is a `get`. If that is denied, it falls back to SPDY, which is a `create`. */
 const isFallenBackFrom = (denied: HistoryEntry, entries: readonly HistoryEntry[]): boolean =>
   denied.verb === 'get' &&
   ['exec', 'attach', 'portforward'].includes(denied.subresource) &&

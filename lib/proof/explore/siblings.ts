@@ -1,14 +1,14 @@
-// Siblings: objects that one loop of an operator makes, such as a copy in each namespace. What goes wrong for one goes wrong for the next.
+// Detects siblings: objects that one loop in an operator creates, such as a copy in each namespace. A bug in one affects them all.
 //
-// To fold two causes into one would hide the second. So siblings have one kind and the same fields in the reference, and their names differ
-// at most in what the user named: an object, a namespace, or an item of a list. Objects that the reference lacks have no siblings.
+// Merging two causes would hide one of them. So siblings must have the same kind and fields in the reference, and their names may differ
+// only in what the user named: an object, a namespace or a list item. Objects that are not in the reference have no siblings.
 
 import { isMap } from '../../kubernetes/object/index.js'
 import { idOf } from './oracle.js'
 import type { Reading } from './reading.js'
 import { type Reference, readingOf } from './reference.js'
 
-/** From the id of a symptom to a text that is the same for that symptom of each sibling. */
+/** Maps a symptom id to a string that is the same for all siblings. */
 export type Generalising = (id: string) => string
 
 const known = new WeakMap<Reference, Generalising>()

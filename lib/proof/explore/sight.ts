@@ -1,4 +1,4 @@
-// Sight: whether an operator that has done nothing yet can know of the steps at all. If it can, it may only be slow.
+// Decides whether an operator that has done nothing yet can see the steps at all. If it can, it may only be slow.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { isBackground, resourceOf } from './requests.js'
@@ -6,8 +6,8 @@ import { isBackground, resourceOf } from './requests.js'
 type Place = Pick<HistoryEntry, 'apiGroup' | 'resource' | 'subresource' | 'namespace'>
 
 /**
- * It has begun its work, since it asked for a custom kind or for one of the steps, and it was shown nothing of what they wrote: it looks at
- * other kinds, in other namespaces, or lacks the right.
+ * True if the operator has started, because it read a custom kind or a kind that the steps use, but saw nothing that the steps wrote. It
+ * then watches other kinds or other namespaces, or lacks permission.
  */
 export function isBlind(asked: readonly (Place & Pick<HistoryEntry, 'verb' | 'denied'>)[], written: readonly Place[]): boolean {
   const looks = asked.filter(entry => ['get', 'list', 'watch'].includes(entry.verb) && !isBackground(entry))

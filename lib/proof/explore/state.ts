@@ -1,7 +1,7 @@
-// State: the objects at one moment, in a form in which two runs can be compared: each as its fields by path, with random values replaced.
+// Flattens the objects at one moment into fields by path, with random values replaced, so that two runs can be compared.
 //
-// A time keeps its presence and loses its value. The order of lists does not count. What Kubernetes only derives from other objects is left
-// out, since it says nothing new and depends on the order of events.
+// Only the presence of a timestamp counts, and list order is ignored. Objects that Kubernetes derives from others are left out, because
+// they add no information and depend on the order of events.
 
 import { type ApiObject, controllerOf, isCustom, isMap } from '../../kubernetes/object/index.js'
 import { addTo, binaryOfBase64, getOwn } from '../../runtime/std/index.js'
@@ -63,7 +63,7 @@ export function isVital(path: string, value = ''): boolean {
   return isPlain && /(conditions\[.*\]\.status|replicas|members|\.size|ready|phase|\.state|observedGeneration)$/i.test(path)
 }
 
-/** What is left out of all objects. Of a condition only type and status count: its reason and message depend on the order of events. */
+/** Fields ignored in all objects. A condition's reason and message are ignored because they depend on the order of events. */
 const bookkeeping = [
   /^\.(kind|apiVersion|metadata\.(name|namespace|generateName|uid|resourceVersion|generation|creationTimestamp|managedFields))$/,
   /^\.metadata\.(deletionGracePeriodSeconds|labels\.pod-template-generation)$/,
@@ -85,7 +85,7 @@ const ofBuiltInKinds: Readonly<Record<string, RegExp>> = {
 const assigned = /(\.nodeName|\.nodePort|\.healthCheckNodePort|\/selected-node|resource-?version)$/i
 const duration = /^(\d+(\.\d+)?(h|m|s|ms|µs|ns))+$/
 
-/** A cache: a run is judged again and again while few of its objects change. An entry holds while `plain` gives the same for each of its texts. */
+/** A run is checked repeatedly while few objects change. An entry is valid while `plain` returns the same for each of its strings. */
 const known = new WeakMap<ApiObject, { readonly texts: readonly Field[]; readonly fields: Fields }>()
 
 /** `plain` replaces what is random in a text: see `Names.text`. */

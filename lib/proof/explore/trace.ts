@@ -1,6 +1,6 @@
-// Trace: the run that shows a finding, as a file that the page opens: everybody's writes, each object as it changed, the steps and the fault.
+// Converts a finding's run into a trace file for the playground, with all writes, each object version, the steps and the fault.
 //
-// It is made of the run's history, so clusters that explore record nothing for it. Reads and watch events are not in it.
+// The trace is built from the run's history, so the clusters record nothing extra. It has no reads or watch events.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { discreet, type TracedObject, type TraceRecord, traceLine, traceVersion } from '../../runtime/trace/index.js'
@@ -10,12 +10,12 @@ import { type Change, type Mark, phasesOf, type Run } from './run.js'
 
 const server = 'control-0/apiserver'
 const methods: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', patch: 'PATCH', get: 'GET', list: 'GET', watch: 'GET' }
-/** So long after the last change, a restart and requests that change nothing are still shown. */
+/** Restarts and no-op requests are still shown for this long after the last change. */
 const afterChangeMs = 2_000
-/** The history lacks when a request arrived. It is drawn as soon after its sending, since a fault may hold its answer for long. */
+/** The history has no arrival times. A request is drawn arriving soon after it was sent, because a fault may hold its response. */
 const wayMsMax = 10
 const marginUs = 20_000
-const shownUsMax = 60_000_000 // The page shows no more at once.
+const shownUsMax = 60_000_000 // The most that the playground shows at once.
 
 type Clock = (atMs: number) => number
 
@@ -48,7 +48,7 @@ export function traceOf({ run, title, lines, step, id }: Finding): string {
   )
 }
 
-/** From the step of the fault until the operator has done what it does in the step that ended wrong. The wait that followed shows nothing. */
+/** Shows the run from the step with the fault to the operator's last activity in the failing step, without the idle wait after it. */
 function shownOf(run: Run, step: string, clock: Clock): { readonly fromUs: number; readonly toUs: number } {
   const { changes = [], requests = [] } = run.steps.find(({ name }) => name === step) ?? {}
   const fault = run.marks.find(({ what }) => what === 'fault')

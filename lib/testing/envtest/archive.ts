@@ -1,4 +1,4 @@
-// Archive: the folder as `setup-envtest sideload` takes it: a tar file, compressed by gzip. The form is POSIX ustar.
+// Packs the envtest folder as a gzipped POSIX ustar archive, which is the format that `setup-envtest sideload` takes.
 
 import { gzipSync } from 'node:zlib'
 import type { Programs } from './folder.js'

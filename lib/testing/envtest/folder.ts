@@ -1,7 +1,7 @@
-// Folder: `etcd`, `kube-apiserver` and `kubectl`, as files that envtest starts.
+// Creates the folder with the `etcd`, `kube-apiserver` and `kubectl` files that envtest starts.
 //
-// They are short scripts that lead into this package, so one folder serves all projects. It is made once and never changed: its name says
-// what is in it, and who makes it at the same time makes the same.
+// They are short scripts that call into this package, so all projects can share one folder. The folder is named after a hash of its
+// contents and never changes, so concurrent processes create identical copies.
 
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -12,14 +12,14 @@ import { launchText } from '../../runtime/threads/index.js'
 
 const bundleDirectory = fileURLToPath(new URL(import.meta.url.includes('/bundle/') ? './' : '../../../bundle/', import.meta.url))
 
-/** By name, with their text. */
+/** Maps each file name to its script. */
 export type Programs = Readonly<Record<string, string>>
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
 /**
- * `bundle`: where the programs' own files are. `isPlain`: the API server runs alone, as upstream's does.
- * Without a `version` it goes by the environment in which it is started.
+ * `bundle` is the folder with the bundled programs. With `isPlain`, the API server runs without controllers, as upstream's does. Without a
+ * `version`, the API server takes it from its environment.
  */
 export function programsOf(node: string, bundle: string, isPlain = false, version?: string): Programs {
   const start = (file: string, flags = ''): string => `#!/bin/sh
@@ -49,11 +49,10 @@ echo 'kubectl (kabuki): there is no kubectl on PATH: install one' >&2
 exit 127
 `
 
-/** Those of this package, run by the Node that runs now. */
+/** Returns scripts that run this package with the current Node binary. */
 export const envtestPrograms = (isPlain: boolean, version?: string): Programs =>
   programsOf(process.execPath, bundleDirectory, isPlain, version)
 
-/** Makes the folder if need be, and says where it is. */
 export function envtestFolder(programs: Programs): string {
   const digest = createHash('sha256').update(JSON.stringify(programs)).digest('hex').slice(0, 12)
   const parent = path.join(process.env.XDG_CACHE_HOME || path.join(os.homedir(), '.cache'), 'kabuki')
@@ -66,7 +65,7 @@ export function envtestFolder(programs: Programs): string {
     fs.renameSync(making, folder)
   } catch (error) {
     fs.rmSync(making, { recursive: true, force: true })
-    if (!fs.existsSync(folder)) throw error // Else somebody else has just made it.
+    if (!fs.existsSync(folder)) throw error // Otherwise another process has just created it.
   }
   return folder
 }

@@ -1,6 +1,6 @@
-// Exploration: learns what an operator does without faults, plans faults from that, plays them, and confirms what they show.
+// Runs an exploration: learns what the operator does without faults, plans faults from that, runs them and confirms the alarms.
 //
-// Guarantee: however it ends, no cluster and no process of the operator is left. Time that runs out, or a signal, ends it with what is known by then.
+// It never leaves a cluster or an operator process behind. On a timeout or a signal, it returns the results so far.
 
 import { setMaxListeners } from 'node:events'
 import { availableParallelism, freemem } from 'node:os'
@@ -13,7 +13,7 @@ import type { Exploration, SearchOptions } from './options.js'
 import { Pool } from './pool.js'
 import { marginMs, Search, type Setting } from './search.js'
 
-/** kopf tries a failed handler again after 60 s. */
+/** kopf retries a failed handler after 60 s. */
 const patienceDefaultMs = 65_000
 /** How long a step must at first be quiet to count as over. */
 const firstQuietMs = 3_000
@@ -71,7 +71,7 @@ const defaultJobs = (): number =>
   )
 
 class Explorer {
-  /** The latest, and the only one that counts. */
+  /** The latest search. Earlier ones are discarded. */
   search: Search | undefined
   readonly #setting: Setting
 
@@ -119,7 +119,7 @@ function plansFor(reference: Reference, patterns: readonly string[] | undefined)
     )
   const plans = plansBy(reference.runs)
   if (patterns === undefined) return plans
-  // A write that all references had in the exploration that printed the id may be in only some of them now.
+  // A write that was in every reference run when the id was printed may be in only some of them this time.
   const rare = reference.runs.flatMap(run => plansBy([run]))
   const missing = patterns.filter(pattern => pattern !== 'none' && !plans.some(({ id }) => matchesGlob(pattern, id)))
   const unknown = missing.find(pattern => !rare.some(({ id }) => id === pattern))

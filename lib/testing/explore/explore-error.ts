@@ -1,4 +1,4 @@
-// ExploreError: the operator or the steps do not work even without a fault, so there is nothing to explore.
+// The error for an operator or steps that fail even without a fault, so that there is nothing to explore.
 
 import { stripVTControlCharacters } from 'node:util'
 import { fitted } from '../../runtime/std/index.js'
@@ -13,7 +13,6 @@ const charactersMax = 8_000
 export class ExploreError extends Error {
   override readonly name = 'ExploreError'
   readonly reason: Reason
-  /** What to try. */
   readonly advice: string
   /** The operator's first and last lines. */
   readonly output: string

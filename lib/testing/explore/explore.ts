@@ -1,7 +1,6 @@
-// explore: finds the bugs of an operator by faults in the API, for the command and for tests. It reads what the user names, has it played,
-// and reports.
+// The entry point of `kabuki explore` and `explore()`. It validates the options, runs the exploration and builds the report.
 //
-// Guarantee: it resolves whatever the input, and no process is left by then. Bad input is a report whose result is `error`.
+// It resolves for any input and leaves no process behind. Bad input produces a report whose result is `error`.
 
 import * as fs from 'node:fs'
 import { shellWord } from '../../cluster/index.js'
@@ -18,41 +17,39 @@ import { writeFindingFiles } from './finding-files.js'
 import type { Progress } from './options.js'
 import { type ExploreStep, readWorkload } from './steps.js'
 
-/** docs/reference/explore.md describes each. */
+/** See docs/reference/explore.md for details on each option. */
 export interface ExploreOptions
   extends Pick<RunOptions, 'crds' | 'rbac' | 'webhooks' | 'namespace' | 'env' | 'isolate'>,
     Pick<CheckOptions, 'always' | 'eventually'> {
-  /** The operator, as `cluster.run` takes it. */
+  /** The command that starts the operator, in the form that `cluster.run` takes. */
   readonly command: readonly string[]
   readonly steps: ExploreStep | readonly ExploreStep[]
-  /** Makes what is there before the operator starts. It is called once for each cluster. */
+  /** Creates whatever must exist before the operator starts. It is called once for each cluster. */
   setup?(cluster: RunningCluster): unknown
   readonly cluster?: StartOptions
-  /** Patterns of differences that do not count. */
+  /** Patterns for differences to ignore. */
   readonly ignore?: readonly string[]
   /** The path of a file with the ids of accepted findings. */
   readonly accept?: string
-  /** The folder for the log and the trace of each finding. Absent: none are written. */
+  /** The folder for each finding's log and trace. By default, none are written. */
   readonly out?: string
-  /** Ids of the plans to play; `*` matches anything. Absent: all. */
+  /** The ids of the plans to run, where `*` matches anything. Default: all plans. */
   readonly plans?: readonly string[]
   readonly forMs?: number
   readonly patienceMs?: number
   readonly jobs?: number
-  /** Ends it early. The report has what was found by then. */
+  /** Stops the exploration early. The report contains what was found so far. */
   readonly signal?: AbortSignal
 }
 
 export interface ExploreReport extends Report {
   readonly ok: boolean
-  /** All of it, for people. */
+  /** The report as human-readable text. */
   readonly text: string
 }
 
-/** What only the command has. */
 export interface CommandLine {
   readonly isListOnly?: boolean
-  /** The words that play a plan again. */
   replay?(plan: string): readonly string[]
   onProgress?(progress: Progress): void
 }
@@ -89,7 +86,7 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
   const accepted = accept === undefined ? [] : readAccepted(accept)
   const named = { crds: joined(crds, workload.crds), webhooks: joined(webhooks, workload.webhooks), rbac, namespace, env, isolate }
   const program: RunOptions = Object.fromEntries(Object.entries(named).filter(([, value]) => value !== undefined))
-  // Before a cluster starts in vain.
+  // Report bad input before a cluster starts.
   readCommand(rest.command, program)
   readInstallation(program)
   if (out !== undefined) prepareFolder(out)
@@ -124,7 +121,7 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
 const joined = (given: RunOptions['crds'], found: readonly KubernetesObject[]): RunOptions['crds'] =>
   found.length === 0 ? given : [...[given ?? []].flat(), ...found]
 
-/** Modules and tests are mostly JavaScript, where no compiler sees a misspelt option. */
+/** Most modules and tests are JavaScript, where no compiler catches a misspelled option. */
 function refuseMalformed(options: ExploreOptions): void {
   const unknown = Object.keys(options).find(name => !optionNames.includes(name))
   if (unknown !== undefined) throw new Error(`unknown option ${unknown}; the options are ${optionNames.join(', ')}`)
@@ -156,7 +153,7 @@ function refuseMalformed(options: ExploreOptions): void {
 
 export const jobsMax = 64
 
-/** An id on each line. `#` begins a comment, in which to say why. */
+/** The file has one id per line. `#` starts a comment. */
 function readAccepted(file: string): string[] {
   const stats = fs.statSync(file, { throwIfNoEntry: false })
   if (stats?.isFile() !== true) throw new Error(`file ${file} not found: create it, with one accepted finding id per line`)
@@ -169,7 +166,7 @@ function readAccepted(file: string): string[] {
   })
 }
 
-/** Now, and not after minutes of playing. */
+/** Fails now instead of after minutes of runs. */
 function prepareFolder(out: string): void {
   try {
     fs.mkdirSync(out, { recursive: true })

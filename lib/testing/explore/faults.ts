@@ -1,4 +1,4 @@
-// Strikes: how each kind of plan is carried out. A strike plays the step of its plan, says when the fault has fired, and ends the fault.
+// Implements each kind of plan. Each function runs the plan's step, injects the fault, records when it fired, and ends it.
 
 import { type Child, type Plan, type PlanKind, resourceOf, stepsUser, type WriteName } from '../../proof/explore/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
@@ -29,11 +29,11 @@ export const faults: Readonly<Record<PlanKind, RunFault>> = {
 
 /** Leases last 15 s by default, and 137 s on OpenShift. */
 const leaseMsMax = 180_000
-/** The new leader stands still for so long, well within its lease, so that the old one does not merely lose the race. */
+/** The new leader is paused for this long, well within its lease, so that the old one does not simply lose the race. */
 const headStartMs = 2_000
-/** An operator that looks again after a second or two is to do that on its old view. */
+/** Long enough for an operator that requeues after a second or two to do so on its stale cache. */
 const oldViewMs = 2_300
-/** For a cache to take in the events that were held back. */
+/** The time that a cache gets to process the events that were held back. */
 const catchUpMs = 300
 
 const addRule = (runner: Runner, rule: Rule): Promise<RuleHandle> =>
@@ -107,14 +107,14 @@ async function late(runner: Runner, plan: Plan): Promise<void> {
   await runner.finish()
 }
 
-/** Whether anybody has changed that resource since then; without one, whether the step has changed anything. */
+/** Whether anyone has changed the resource after revision `since`. Without a resource, whether the step has changed anything. */
 const hasChanged = ({ recorder }: Runner, resource: string | undefined, since: number): boolean =>
   recorder.history.some(
     entry =>
       (entry.revision ?? 0) > since && (resource === undefined ? entry.user === stepsUser : resource.split(',').includes(resourceOf(entry)))
   )
 
-/** Applies the step, and with `skips` the next one too, while the operator hears nothing. Then `end` ends that. */
+/** Applies the step, and with `skips` the next one too, while the operator receives no events. Then `end` ends the fault. */
 async function unheard(runner: Runner, plan: Plan, end: () => Promise<void>): Promise<void> {
   const { revision } = runner.recorder
   const atMs = Date.now()
@@ -157,7 +157,7 @@ async function breakWatches(runner: Runner, plan: Plan): Promise<void> {
     await rule.heal()
   }
   if (how === 'silence') return unheard(runner, plan, end)
-  // Not a wait of the play's, which would put an exit of the operator down to the step before.
+  // The runner's own waits would attribute an operator exit to the previous step.
   await runner.cluster.settled({ timeoutMs: headStartMs, signal: runner.signal }).catch(() => undefined)
   await rule.heal()
   if ((await rule.hits()) > 0) runner.fire()
@@ -165,7 +165,7 @@ async function breakWatches(runner: Runner, plan: Plan): Promise<void> {
   await runner.finish()
 }
 
-/** Plays the step without a fault, and if that went well, does something more within it. */
+/** Runs the step without a fault and, if it ends as expected, calls `action` within the same step. */
 async function atRest(runner: Runner, action: () => Promise<void>): Promise<void> {
   await runner.begin()
   if (!(await runner.waitForStepEnd())) return void (await runner.close(false))

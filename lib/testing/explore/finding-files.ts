@@ -1,6 +1,6 @@
-// Finding files: the operator's log and the trace of a run that shows a finding.
+// Writes the operator's log and the trace for a finding.
 //
-// They are named after the finding's id, so a later exploration replaces only those of the same finding. Nothing else in the folder is touched.
+// The files are named after the finding's id, so a later exploration overwrites only the files of the same finding.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import { hexOf, printable, sha256 } from '../../runtime/std/index.js'
 const hashLength = 6
 const ownerOnly = { mode: 0o600 } // An operator may log what a Secret holds.
 
-/** A full disk must not cost the report: it is told to `onFailure`. */
+/** A write error goes to `onFailure`, so that a full disk does not cost the user the report. */
 export function writeFindingFiles(folder: string, finding: Finding, onFailure: (text: string) => void): { log?: string; trace?: string } {
   const name = join(folder, `${finding.oracle}-${hexOf(sha256(finding.id)).slice(0, hashLength)}`)
   const [log, trace] = [`${name}.log`, `${name}.trace`]
@@ -25,7 +25,7 @@ export function writeFindingFiles(folder: string, finding: Finding, onFailure: (
   }
 }
 
-/** What kabuki did stands first, with times that can be held against the operator's own. */
+/** The log starts with kabuki's actions, with timestamps to compare with the operator's own. */
 function logOf({ id, run }: Finding): string {
   const head = [id, ...run.marks.map(({ atMs, text }) => `${new Date(atMs).toISOString()} ${text}`)]
   return printable(`${head.map(line => `# ${line}\n`).join('')}\n${stripVTControlCharacters(run.log).replaceAll('\r\n', '\n')}`)

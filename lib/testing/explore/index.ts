@@ -1,4 +1,4 @@
-// explore: plays an operator's steps with faults, on clusters side by side, and reports what it finds.
+// Runs an operator through its steps with faults, on several clusters in parallel, and reports the findings.
 
 export { exploreWith } from './exploration.js'
 export { type ExploreOptions, type ExploreReport, explore, jobsMax, refusalOf, reportFor } from './explore.js'

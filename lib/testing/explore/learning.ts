@@ -1,4 +1,4 @@
-// Learning: plays the steps without a fault until enough runs agree. Whatever is wrong with the operator or the steps shows here, and is said at once.
+// Runs the steps without faults until enough runs agree. Problems with the operator or the steps show up here and are reported at once.
 
 import { isBackground, isBlind, learn, type Reference, type Run, resourceOf, splitOf, stepsUser } from '../../proof/explore/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
@@ -11,13 +11,13 @@ import type { RunResult } from './worker.js'
 
 export interface Learned {
   readonly reference: Reference
-  /** All runs, also those that do not agree. */
+  /** All runs, including outliers. */
   readonly runs: readonly Run[]
-  /** How long a step had to be quiet to count as over. */
+  /** How long a step had to be idle to count as over. */
   readonly quietMs: number
 }
 
-/** The operator wrote in that step after so long a silence. */
+/** A write that the operator made in `step` after being idle for `silenceMs`. */
 export interface LateWrite {
   readonly step: string
   readonly silenceMs: number
@@ -25,7 +25,7 @@ export interface LateWrite {
 
 const firstRuns = 4
 const runsMax = 9
-/** When runs disagree, each step is watched for so long. */
+/** How long each step is watched when runs disagree. */
 const doubtMs = 16_000
 const hastyQuietMs = 500
 const firstWriteMsMin = 1_000
@@ -33,8 +33,8 @@ const firstWriteMsMin = 1_000
 const firstWriteMsMax = 11_000
 
 /**
- * Plays alone and in haste, until the operator has acted on a step. Resolves to the ports that keep a second one from running beside it, and
- * to how long it was silent first.
+ * Does one quick run, until the operator acts on a step. Resolves to the ports that prevent parallel runs, and to how long the operator was
+ * idle before it acted.
  */
 export async function probe(
   pool: Pool,
@@ -61,7 +61,7 @@ export async function probe(
   return { fixedPorts: result.fixedPorts, silenceMs: steps.at(-1)?.silenceMs ?? 0 }
 }
 
-/** Resolves to a late write if the runs disagree and one explains that: its timer then goes off in one step or the next by chance. */
+/** Resolves to a late write if one explains why the runs disagree: its timer fires in one step or the next at random. */
 export async function learnFrom(pool: Pool, options: SearchOptions, quietMs: number, signal: AbortSignal): Promise<Learned | LateWrite> {
   const all: RunResult[] = []
   const runOne = async (): Promise<void> => {
@@ -117,7 +117,7 @@ async function lateWrite(
   return last && { step: last.name, silenceMs: quietMs + last.silenceMs }
 }
 
-/** What keeps a run without faults from being a reference. */
+/** Returns the reason why a run without faults cannot serve as a reference. */
 function failureOf({ run, asked }: RunResult): ExploreError | undefined {
   const { log, steps, exits } = run
   const [exit] = exits

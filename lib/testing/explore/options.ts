@@ -1,4 +1,4 @@
-// Options: what an exploration is given, what it says on the way, and what it comes to.
+// The types of an exploration's options, progress events and result.
 
 import type { Finding, Plan, Reference, RightsReport } from '../../proof/explore/index.js'
 import type { CheckOptions } from '../check.js'
@@ -8,7 +8,7 @@ import type { RunningCluster, StartOptions } from '../start-cluster.js'
 
 export type Step =
   | { readonly name: string; readonly objects: readonly KubernetesObject[] }
-  /** It is called again if the API fails it in passing, as it does while a webhook is down. */
+  /** `run` is retried after a transient API error, for example while a webhook is down. */
   | { readonly name: string; run(cluster: RunningCluster): unknown }
 
 export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually'> {
@@ -16,27 +16,24 @@ export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually
   readonly command: readonly string[]
   readonly program?: RunOptions
   readonly cluster?: StartOptions
-  /** Called once for each cluster. What it makes is there before the operator starts, and is never deleted. */
+  /** Called once for each cluster, before the operator starts. What it creates is never deleted. */
   setup?(cluster: RunningCluster): unknown
-  /** Patterns of differences that do not count. */
   readonly ignore?: readonly string[]
-  /** For all of it, learning and confirming included. */
+  /** The total time limit, including learning and confirming. */
   readonly forMs?: number
-  /** How many clusters play side by side. */
   readonly jobs?: number
-  /** Ids of the plans to play, in which `*` matches anything. `none` is a few runs without a fault. */
+  /** The ids of the plans to run, where `*` matches anything. `none` stands for a few runs without a fault. */
   readonly plans?: readonly string[]
-  /** How long a quiet operator gets to mend a difference before that is a finding. */
+  /** How long an idle operator gets to fix a difference before it becomes a finding. */
   readonly patienceMs?: number
-  /** Learns and plans, but plays no plan. */
+  /** Learns and lists the plans, but runs none of them. */
   readonly isListOnly?: boolean
-  /** Ends it early, with what is known by then. */
   readonly signal?: AbortSignal
   onProgress?(progress: Progress): void
 }
 
 export type Progress =
-  /** `why`: the reason for which it learns anew. */
+  /** `why` is set when learning starts over. */
   | { readonly type: 'learning'; readonly runs: number; readonly why?: string }
   | { readonly type: 'notice'; readonly text: string }
   | { readonly type: 'planned'; readonly plans: number; readonly reference: Reference }
@@ -52,20 +49,20 @@ export type Progress =
 
 export interface Exploration {
   readonly ended: 'done' | 'time' | 'interrupted'
-  /** Undefined: it ended while it was learning. */
+  /** Undefined if the exploration stopped during learning. */
   readonly reference: Reference | undefined
-  /** In the order of playing. */
+  /** In the order they run. */
   readonly plans: readonly PlanResult[]
   readonly findings: readonly Finding[]
   readonly notices: readonly string[]
-  /** Only if the operator ran with roles of its own. */
+  /** Set only if the operator ran with its own roles. */
   readonly rights?: RightsReport
   readonly ms: number
 }
 
 export interface PlanResult {
   readonly plan: Plan
-  /** `undecided`: the player failed, or there was no time to confirm an alarm. `why` says which. */
+  /** `undecided` means that the runner failed, or that there was no time to confirm an alarm. `why` says which. */
   readonly outcome: 'passed' | 'alarm' | 'not-fired' | 'undecided' | 'not-played'
   readonly ms: number
   readonly why?: string

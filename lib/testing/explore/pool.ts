@@ -1,4 +1,4 @@
-// Pool: plays runs side by side, each on a cluster of its own, the most urgent first. A cluster is started when a run waits for one.
+// Executes runs in parallel, each on its own cluster, most urgent first. Clusters are started on demand.
 
 import { Rights, type RightsReport } from '../../proof/explore/index.js'
 import type { SearchOptions } from './options.js'
@@ -8,7 +8,7 @@ import { type RunResult, Worker } from './worker.js'
 export type Urgency = 'first' | 'in-turn' | 'last'
 
 interface Job {
-  /** Asked when its turn has come, so that it has all that was learnt by then. */
+  /** Called when the job starts, so that the spec reflects everything learned by then. */
   spec(): RunSpec
   readonly signal: AbortSignal
   failures: number
@@ -20,9 +20,8 @@ const failuresMax = 3
 const longWaitMs = 10_000
 
 export class Pool {
-  /** How many runs are played at once. */
   size: number
-  /** How many more may be while most of them wait for an operator's timers. A new cluster is slow at first, so it does not pay sooner. */
+  /** Extra runs allowed while most runs wait for the operator's timers. A new cluster starts slowly, so it does not pay off sooner. */
   spare: number
   readonly #options: SearchOptions
   readonly #queues: Record<Urgency, Job[]> = { first: [], 'in-turn': [], last: [] }
@@ -39,12 +38,12 @@ export class Pool {
     this.spare = spare
   }
 
-  /** Undefined: the operator runs as an administrator. */
+  /** Undefined if the operator runs as an administrator. */
   get rights(): RightsReport | undefined {
     return this.#roles && this.#rights.report(this.#roles)
   }
 
-  /** Rejects with the reason of the signal, once its turn has come. */
+  /** If the signal is aborted, this rejects only when the job's turn comes. */
   run(spec: () => RunSpec, urgency: Urgency, signal: AbortSignal): Promise<RunResult> {
     return new Promise((resolve, reject) => {
       this.#queues[urgency].push({ spec, signal, failures: 0, resolve, reject })
@@ -52,7 +51,7 @@ export class Pool {
     })
   }
 
-  /** All signals have been aborted, or all runs are over. */
+  /** Call this only after all runs have finished or been aborted. */
   async stop(): Promise<void> {
     while (this.#working.size > 0) await Promise.all(this.#working)
     await Promise.all(this.#idle.splice(0).map(worker => worker.stop()))
@@ -72,15 +71,15 @@ export class Pool {
   async #work(first: Job, leave: () => void): Promise<void> {
     let worker = this.#idle.pop()
     for (let job: Job | undefined = first; job !== undefined; job = this.#vacancies < 0 ? undefined : this.#next()) {
-      await Promise.resolve() // It has joined those at work before it can leave them.
+      await Promise.resolve() // Let #hire add this task to #working before it can leave.
       try {
         job.signal.throwIfAborted()
         worker ??= await Worker.start(this.#options)
         job.resolve(await this.#runOn(worker, job))
       } catch (error) {
-        // After a failure of its own nobody knows what state a cluster is in.
+        // After an internal failure, the cluster's state is unknown.
         if (worker !== undefined && !job.signal.aborted) worker.isSpent = true
-        // What fails before anything has been played is the input. Later it is mostly a timeout on a machine that is overloaded.
+        // A failure before any run has finished means bad input. A later one is usually a timeout on an overloaded machine.
         if (this.#hasRun && !job.signal.aborted && ++job.failures < failuresMax) this.#queues.first.push(job)
         else job.reject(error)
       }

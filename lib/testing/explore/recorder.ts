@@ -1,4 +1,4 @@
-// Recorder: follows a cluster through one run. The store says what changed, and the API server's history says who asked for what.
+// Follows a cluster through one run. It reads the changes from the store, and the requests from the API server's history.
 
 import type { PastReply } from '../../cluster/index.js'
 import { callControl, controlSocketPath } from '../../io/control/node/index.js'
@@ -10,10 +10,10 @@ import { type CheckOptions, changesOf } from '../check.js'
 import type { KubernetesObject } from '../client.js'
 import type { RunningCluster } from '../start-cluster.js'
 
-/** What `reset()` goes back to. */
+/** The state that `reset()` restores. */
 export type Baseline = readonly StoredChange<KubernetesObject>[]
 
-/** How much had been recorded when a stretch began. */
+/** How much had been recorded when a phase began. */
 export interface Position {
   readonly asked: number
   readonly changes: number
@@ -30,14 +30,14 @@ const pastOf = (cluster: RunningCluster, after?: number): Promise<PastReply> =>
 export const baselineOf = async (cluster: RunningCluster): Promise<Baseline> => changesOf(await pastOf(cluster))
 
 export class Recorder {
-  /** All objects, and the user's `always` over them. */
+  /** Tracks all objects, and checks the user's `always` invariants on them. */
   readonly past: Past<KubernetesObject>
-  /** All that the operator asked, reads too. */
+  /** All of the operator's requests, including reads. */
   readonly asked: HistoryEntry[] = []
-  /** Everybody's writes. */
+  /** The writes of all clients. */
   readonly history: HistoryEntry[] = []
   readonly changes: Change[] = []
-  /** Those that were there before the run. */
+  /** The Secrets that existed before the run. */
   readonly secrets: readonly ApiObject[]
   readonly #cluster: RunningCluster
   readonly #group: string
@@ -92,13 +92,13 @@ export class Recorder {
     }
   }
 
-  /** The resources of the operator's successful requests of that sort, from a position on. */
+  /** Returns the resources of the operator's successful requests that match `isWanted`, starting at index `from`. */
   resources(isWanted: (entry: HistoryEntry) => boolean, from = 0): string[] {
     const entries = this.asked.slice(from).filter(entry => entry.code === 200 && !isBackground(entry) && isWanted(entry))
     return [...new Set(entries.map(resourceOf))]
   }
 
-  /** Computes anew only when more has been recorded. */
+  /** Recomputes the value only after something new has been recorded. */
   cached<T>(compute: () => T): () => T {
     let known: { readonly count: number; readonly value: T } | undefined
     return () => {

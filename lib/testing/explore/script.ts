@@ -1,4 +1,4 @@
-// Script: the steps of a run. After the user's come those that delete what they made, and one that makes it again.
+// Builds the steps of a run. After the user's steps come steps that delete their objects, and one that creates them again.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type RecordedStep, stepsUser } from '../../proof/explore/index.js'
@@ -11,7 +11,7 @@ export interface RunStep extends Pick<RecordedStep, 'name' | 'role'> {
   apply(cluster: RunningCluster): unknown
 }
 
-/** Deleting these would take the ground from under the operator. */
+/** The operator cannot work without these, so they are never deleted. */
 const lasting = ['Namespace', 'CustomResourceDefinition']
 const retryMs = 100
 
@@ -23,8 +23,8 @@ export const userSteps = (steps: readonly Step[]): RunStep[] =>
   }))
 
 /**
- * Custom objects go first and alone, since a finalizer may need the Secret that came with them. `hasRest`: whether the reference has a step for the
- * others, if there is a reference yet.
+ * Custom objects are deleted first, in their own step, because a finalizer may need a Secret that came with them. If there is a reference,
+ * `hasRest` says whether it has a step that deletes the other objects.
  */
 export function closingSteps(steps: readonly Step[], recorder: Recorder, hasRest?: boolean): RunStep[] {
   const made = madeBySteps(recorder)
@@ -46,7 +46,7 @@ export function closingSteps(steps: readonly Step[], recorder: Recorder, hasRest
   ]
 }
 
-/** Tries again for so long while the API fails it in passing. Rejects with what the API last said. Time for which `isKeptDown` holds does not count. */
+/** Retries transient API errors for `forMs`, then rejects with the last one. Time while `isKeptDown` is true does not count. */
 export async function perform(
   step: RunStep,
   cluster: RunningCluster,
@@ -67,7 +67,7 @@ const isPassing = (error: unknown): boolean =>
   error instanceof ApiError &&
   (error.reason === 'Conflict' || [429, 503, 504].includes(error.status) || /failed calling webhook|conversion webhook/.test(error.message))
 
-/** What is still there of it, each as it was first stored. */
+/** Returns the objects that the steps created and that still exist, each as it was first stored. */
 function madeBySteps({ history, changes, past }: Recorder): KubernetesObject[] {
   const revisions = new Set(history.filter(({ user }) => user === stepsUser).map(({ revision }) => revision))
   return changes
@@ -99,7 +99,7 @@ async function applyAll(client: Client, objects: readonly KubernetesObject[]): P
     })
 }
 
-/** As `kubectl delete` does, but the last made goes first. */
+/** Deletes like `kubectl delete`, but in reverse order of creation. */
 async function deleteAll(client: Client, objects: readonly KubernetesObject[]): Promise<void> {
   for (const object of objects.toReversed()) await deleteIfThere(client, object)
 }

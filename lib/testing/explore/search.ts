@@ -1,5 +1,5 @@
-// Search: plays all plans against one reference. Meanwhile a run without faults lingers after each step: if the operator writes there later than
-// the reference has waited, the reference is wrong, and the search ends so that it can be learnt anew.
+// Runs all plans against one reference. In parallel, runs without faults wait for late writes after each step. If the operator writes later
+// than the reference waited, the reference is wrong, and the search stops so that it can be learned again.
 
 import { alarmsOf, type Finding, type Plan, type PlanKind, patienceFor, type Run, usualTimerMsMax } from '../../proof/explore/index.js'
 import type { LateWrite, Learned } from './learning.js'
@@ -15,7 +15,7 @@ export interface Setting {
   readonly options: SearchOptions
   readonly signal: AbortSignal
   readonly patienceMs: number
-  /** On the clock of `performance`. */
+  /** A `performance.now()` value. */
   readonly deadlineMs: number
   notice(text: string): void
 }
@@ -23,7 +23,7 @@ export interface Setting {
 const shortPatienceMsMin = 4_000
 /** For a timer's jitter. */
 export const marginMs = 2_000
-/** What `--plan none` plays. */
+/** The number of runs that `--plan none` makes. */
 const plainRuns = 8
 
 export class Search implements TrialRunner {
@@ -32,7 +32,7 @@ export class Search implements TrialRunner {
   readonly #setting: Setting
   readonly #learned: Learned
   readonly #results: Map<Plan, PlanResult>
-  /** By the kind of plan: how long the operator has been seen to take to get over it. */
+  /** The longest time that the operator took to recover from each kind of plan. */
   readonly #healsMs = new Map<PlanKind, number>()
   readonly #told = new Set<string>()
   readonly #ending = new AbortController()
@@ -51,7 +51,7 @@ export class Search implements TrialRunner {
     this.trials = new Trials(learned, setting.options.ignore ?? [], this)
   }
 
-  /** Resolves when all is played or the signal has ended it, or else to the write that the reference lacks. */
+  /** Resolves when all plans have run or the signal aborts. If a late write is missing from the reference, it resolves to that write. */
   async runAll(checksLateWrites: boolean): Promise<LateWrite | undefined> {
     const { reference, runs } = this.#learned
     const steps = reference.runs[0]?.steps.filter(({ role }) => role === 'user' || role === 'delete') ?? []
@@ -67,7 +67,7 @@ export class Search implements TrialRunner {
     return this.#late
   }
 
-  /** An alarm that did not repeat, or that nobody can mend, leaves its plan passed. */
+  /** A plan still passes if its alarm did not repeat or cannot be fixed. */
   resultsBy(findings: readonly Finding[]): PlanResult[] {
     const idsOf = (verdict: Finding['verdict']): Set<string | undefined> =>
       new Set(findings.filter(one => one.verdict === verdict).flatMap(({ plan, otherPlans }) => [plan?.id, ...otherPlans]))
@@ -133,7 +133,7 @@ export class Search implements TrialRunner {
     const lateWaitMs = Math.min(usualTimerMsMax, this.#setting.patienceMs)
     this.#lateWaitEndsMs = performance.now() + lateWaitMs
     const { run, lateWrites } = await this.#run(() => ({ lastStep, lateWaitMs, patienceMs: this.shortPatienceMs }), 'first')
-    // What changes again and again, such as a counter, differs by chance.
+    // A value that keeps changing, such as a counter, is treated as random.
     if (lateWrites === 0 || lateWrites >= lateWritesMax) return this.trials.addControl(run)
     const silenceMs = run.steps.at(-1)?.silenceMs ?? 0
     if (alarmsOf(this.trials.reference, run).length === 0) return

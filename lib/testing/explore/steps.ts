@@ -1,6 +1,4 @@
-// Steps: what a user gives an exploration to play, from files of manifests or as values.
-//
-// Guarantee: what cannot be played is refused before a cluster starts, with the name of its file.
+// Reads the user's steps from manifest files or values. Invalid steps are rejected, with their file name, before a cluster starts.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -10,7 +8,7 @@ import type { KubernetesObject } from '../client.js'
 import type { RunningCluster } from '../start-cluster.js'
 import type { Step } from './options.js'
 
-/** A file or a folder of manifests, or one step. */
+/** The path of a manifest file or folder, or a single step. */
 export type ExploreStep =
   | string
   | { readonly name: string; readonly apply: string | KubernetesObject | readonly KubernetesObject[] }
@@ -18,10 +16,10 @@ export type ExploreStep =
 
 export interface Workload {
   readonly steps: readonly Step[]
-  /** These are installed before the operator starts, although they stood among the steps. */
+  /** CRDs and webhooks found in the steps are installed before the operator starts. */
   readonly crds: readonly KubernetesObject[]
   readonly webhooks: readonly KubernetesObject[]
-  /** Those that objects are in, and that no step makes. */
+  /** The namespaces that objects use but no step creates. */
   readonly namespaces: readonly string[]
 }
 
@@ -29,7 +27,7 @@ const stepsMax = 50
 const objectsMax = 1_000
 const fileBytesMax = 16 << 20
 const nameLengthMax = 60
-/** The player adds steps of these names. */
+/** The runner adds steps with these names. */
 const addedNames = ['start', 'delete', 'delete-rest', 'again']
 const manifestName = /^[^.].*\.(ya?ml|json)$/i
 const kustomizationName = /^kustomization\.ya?ml$/i
@@ -39,7 +37,6 @@ export const isModule = (file: string): boolean => /\.[cm]?[jt]s$/i.test(file)
 const isCrd = ({ kind }: KubernetesObject): boolean => kind === 'CustomResourceDefinition'
 const isWebhook = ({ kind }: KubernetesObject): boolean => /^(Mutating|Validating)WebhookConfiguration$/.test(kind)
 
-/** Throws an Error that says what is wrong. */
 export function readWorkload(given: ExploreStep | readonly ExploreStep[]): Workload {
   const read = [given].flat().flatMap(stepsOf)
   const objects = read.flatMap(step => ('objects' in step ? step.objects : []))
@@ -63,7 +60,7 @@ function stepsOf(step: ExploreStep, at: number): Step[] {
 
 // Files -----------------------------------------------------------------------------------------------
 
-/** Of a folder what `kubectl apply -f` takes. Numbers count as numbers, so `10-a` comes after `9-b`. */
+/** Picks the same files from a folder as `kubectl apply -f`. The sort is numeric, so `10-a` comes after `9-b`. */
 function filesAt(given: string): string[] {
   const stats = fs.statSync(given, { throwIfNoEntry: false })
   if (stats === undefined) throw new Error(`${given} not found: the steps must be a folder of manifests, a manifest or a JS module`)
@@ -79,10 +76,10 @@ function filesAt(given: string): string[] {
 
 const collator = new Intl.Collator('en', { numeric: true })
 
-/** Without their endings, so that `web.yaml` comes before `web-2.yaml`. */
+/** Compares names without their extensions, so that `web.yaml` comes before `web-2.yaml`. */
 const byName = (a: string, b: string): number => collator.compare(path.parse(a).name, path.parse(b).name) || collator.compare(a, b)
 
-/** That of kubebuilder's `config/samples` only lists the files. One that changes them would be ignored unnoticed. */
+/** The kustomization in kubebuilder's `config/samples` only lists files. One that modifies them must not be ignored silently. */
 function refuseChanges(file: string): void {
   const fields = within(file, () => Object.entries(documentsIn(file)[0] ?? {}))
   const [change] = fields.find(([name, value]) => value !== null && !['apiVersion', 'kind', 'metadata', 'resources'].includes(name)) ?? []
@@ -117,7 +114,7 @@ function manifestsIn(documents: readonly unknown[]): KubernetesObject[] {
     if (typeof object !== 'object' || object === null) throw new Error(`${which} is not a Kubernetes object`)
     const lacked = ['apiVersion', 'kind'].find(field => typeof object[field] !== 'string')
     if (lacked !== undefined) throw new Error(`${which} has no ${lacked}`)
-    // What `kubectl get -o yaml` saved has these, and no other cluster takes them.
+    // The output of `kubectl get -o yaml` has these fields, and other clusters reject them.
     const { uid: _, resourceVersion: __, managedFields: ___, creationTimestamp: ____, ...metadata } = object.metadata ?? {}
     if ((metadata.name ?? '') === '') throw new Error(`${which} has no metadata.name, which server-side apply requires`)
     for (const field of ['name', 'namespace'])
@@ -127,7 +124,7 @@ function manifestsIn(documents: readonly unknown[]): KubernetesObject[] {
   })
 }
 
-/** Where a file names an object again a new step begins: else the operator might never see the first form. */
+/** A new step begins where a file repeats an object. Otherwise the operator might never see the first version. */
 function splitAtRepeats(step: Step): Step[] {
   if (!('objects' in step)) return [step]
   const parts: Map<string, KubernetesObject>[] = []
@@ -139,7 +136,7 @@ function splitAtRepeats(step: Step): Step[] {
   return parts.map(part => ({ name: step.name, objects: [...part.values()] }))
 }
 
-/** Names stand in the ids of plans, which are typed into shells. */
+/** Step names appear in plan ids, which users type into shells. */
 function uniquelyNamed(steps: readonly Step[]): Step[] {
   const taken = new Set(addedNames)
   return steps.map(step => {

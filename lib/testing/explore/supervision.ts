@@ -1,5 +1,4 @@
-// Supervision: the operator's processes during one run. It starts one again that has ended by itself, as a kubelet would, and knows when a
-// process has its watches open.
+// Supervises the operator's processes during one run. It restarts one that exits, as a kubelet would, and tracks when its watches are open.
 
 import type { Mark, OperatorExit } from '../../proof/explore/index.js'
 import type { Program } from '../run/program.js'
@@ -8,7 +7,7 @@ import type { Recorder } from './recorder.js'
 
 const restartsMax = 3
 const exitLinesMax = 60
-/** controller-runtime looks every 100 ms whether its caches are filled, and only then begins to work. */
+/** controller-runtime checks every 100 ms whether its caches have synced, and only then starts to work. */
 const warmUpMs = 400
 
 interface Awaited {
@@ -24,7 +23,7 @@ export class Supervision {
   readonly #mark: (what: Mark['what'], text: string) => void
   /** What a process watches as soon as it has started. */
   readonly #watched: readonly string[]
-  /** Each with how many of its exits are known. */
+  /** Maps each program to the number of its exits that are already recorded. */
   readonly #programs = new Map<Program, number>()
   #leader: Program
   #awaited: Awaited | undefined
@@ -46,7 +45,7 @@ export class Supervision {
     return programs.map(({ user, log }) => (programs.length === 1 ? log : `--- ${user}\n${log}`)).join('')
   }
 
-  /** The watches that it was expected to open are open, and it has had a moment to act on what they brought. */
+  /** Whether the expected watches are open, and the operator has had a moment to act on their events. */
   get isListening(): boolean {
     const awaited = this.#awaited
     if (awaited === undefined) return true
@@ -58,7 +57,7 @@ export class Supervision {
     return performance.now() - awaited.openedMs >= awaited.graceMs
   }
 
-  /** With a program, that one leads from now on, and the other is no longer started again. */
+  /** The given program becomes the leader, and the previous one is no longer restarted. */
   async start(program = this.#leader): Promise<void> {
     const isFirst = this.#programs.size === 0
     await this.expectWatches(this.#watched, isFirst ? 0 : warmUpMs)
@@ -78,18 +77,17 @@ export class Supervision {
     this.#mark('ended', `The operator ${program.user} is killed`)
   }
 
-  /** The operator is to open these anew. */
+  /** Expects the operator to open new watches on these resources. */
   async expectWatches(resources: readonly string[], graceMs = warmUpMs): Promise<void> {
     await this.#recorder.pull()
     this.#awaited = { resources, graceMs, from: this.#recorder.asked.length }
   }
 
-  /** It had its time to open them. */
   stopExpecting(): void {
     this.#awaited = undefined
   }
 
-  /** Says whether a process had ended by itself. */
+  /** Returns whether a process has exited on its own. */
   async look(step: string, mayRestart: boolean): Promise<boolean> {
     const known = this.exits.length
     for (const [program, seen] of this.#programs) {

@@ -1,5 +1,5 @@
-// Trials: confirms alarms. One plan of each cause is played again with full patience, and once without its fault; the others of that cause wait for
-// how that ends, and are played again only if it did not repeat.
+// Confirms alarms. For each cause, one plan is repeated with full patience, and once without its fault. Other plans with the same cause
+// wait for that result, and are repeated only if the alarm did not recur.
 
 import {
   type Alarm,
@@ -16,13 +16,12 @@ import type { Learned } from './learning.js'
 import type { RunSpec } from './run-record.js'
 
 export interface TrialRunner {
-  /** Ahead of all plans that have not begun. */
+  /** Runs ahead of all plans that have not started. */
   run(spec: () => Omit<RunSpec, 'reference'>): Promise<Run>
-  /** The patience with which that alarm can be confirmed. */
   patienceFor(run: Run): number
-  /** The patience of a first playing. */
+  /** The patience of a plan's first run. */
   readonly shortPatienceMs: number
-  /** A plan that seemed to end wrong came right after this long a silence. */
+  /** Reports that a plan that seemed to fail recovered after this much idle time. */
   healed(run: Run, silenceMs: number): void
 }
 
@@ -40,7 +39,7 @@ export class Trials {
   readonly #learned: Learned
   readonly #trials: OpenTrial[] = []
   readonly #controls: Run[] = []
-  /** By the key of an alarm: the first trial that had it. */
+  /** Maps each alarm key to the first trial that raised it. */
   readonly #leads = new Map<string, Promise<unknown>>()
   readonly #confirmed = new Set<string>()
   readonly #omitted = new Map<string, Promise<Run>>()
@@ -54,7 +53,7 @@ export class Trials {
     this.#runner = runner
   }
 
-  /** It gains masks from each further run without a fault. */
+  /** Each further run without a fault can add masks to the reference. */
   get reference(): Reference {
     return this.#reference
   }
@@ -80,7 +79,7 @@ export class Trials {
     this.#reference = learn([...this.#learned.runs, ...this.#controls], { ignore: this.#ignore }).reference ?? this.#reference
   }
 
-  /** Resolves when all is known about that run's alarms, to whether it had any. */
+  /** Confirms the run's alarms, and resolves to whether it had any. */
   async judge(first: Run): Promise<boolean> {
     if (alarmsOf(this.#reference, first).length === 0) return false
     const trial: OpenTrial = { first, replays: [] }
@@ -133,7 +132,7 @@ export class Trials {
     return run
   }
 
-  /** Siblings share a key. It is by the first reference, since it must stay the same while masks are added. */
+  /** Siblings share a key. Keys come from the first reference, because they must not change as masks are added. */
   #keysOf({ omitted }: OpenTrial, run: Run): string[] {
     const general = generalOf(this.#learned.reference)
     return alarmsOf(this.#reference, run, omitted).flatMap(({ isNote, key }: Alarm) => (isNote ? [] : [general(key)]))

@@ -1,7 +1,7 @@
-// Rest: waits until an operator is done, has been quiet for long enough, or shows that it will never be.
+// Waits until the operator is done, has been idle long enough, or shows that it will never settle.
 //
-// Silence counts only from a moment at which the cluster was settled, so a starved operator is not taken for a finished one. Writes that only
-// renew a time are no movement.
+// Idle time counts only from a moment when the cluster was settled, so an operator starved of CPU is not mistaken for a finished one.
+// Writes that only refresh a timestamp do not count as activity.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isBackground, type RecordedStep } from '../../proof/explore/index.js'
@@ -12,22 +12,20 @@ export interface RunState {
   readonly cluster: RunningCluster
   readonly recorder: Recorder
   readonly signal: AbortSignal
-  /** The state without chance. */
+  /** Returns the state as text, with random values masked. */
   stateText(): string
-  /** Does what is due, such as a kill. Says whether anything was. */
+  /** Performs any pending action, such as a kill, and returns whether there was one. */
   react(): Promise<boolean>
 }
 
 export interface Wait {
-  /** Asked at each quiet moment, with how long it has been quiet and the silences that the operator has ended. */
+  /** Called at each idle poll, with the current idle time and the earlier idle periods that the operator ended. */
   isOver(quietMs: number, silences: readonly number[]): boolean
-  /** Ends the wait whatever is going on. */
   readonly limitMs: number
-  /** Ends it too. */
   isCutShort?(): boolean
-  /** Any write or command breaks the quiet, also one that fails, changes nothing or is repeated. */
+  /** If set, any write or command counts as activity, even one that fails, changes nothing or is repeated. */
   readonly countsRequests?: boolean
-  /** The same step in the reference, by which too much movement is measured. */
+  /** The same step in the reference, which sets the baseline for excessive activity. */
   readonly usual?: RecordedStep | undefined
 }
 
@@ -42,7 +40,7 @@ const lookMsMin = 100
 const lookMsMax = 500
 const idleRequestsMin = 50
 const updatesUnreadMax = 2
-/** Shorter ones are the gaps of ordinary work. */
+/** Shorter idle periods are just gaps in normal work. */
 const silenceMsMin = 500
 
 export async function waitUntilQuiet(state: RunState, wait: Wait): Promise<Waited> {
@@ -82,13 +80,13 @@ const settled = ({ cluster, signal }: RunState): Promise<boolean> =>
     error => (error.name === 'TimeoutError' && !signal.aborted ? false : Promise.reject(error))
   )
 
-/** Whether anything that counts has changed since the last look, and how much has since the first. */
+/** Tracks whether anything relevant has changed since the last poll, and how much has changed since the first. */
 class Movement {
   readonly #state: RunState
   readonly #countsRequests: boolean
   readonly #commands = new Set<string>()
   #seen: Position
-  /** Undefined: it has not been needed since the last movement. */
+  /** Undefined if the state text has not been needed since the last activity. */
   #text: string | undefined
   #askedAtMove: number
   #movedMs = performance.now()
@@ -104,7 +102,7 @@ class Movement {
     this.#askedAtMove = this.#seen.asked
   }
 
-  /** It has asked often and moved nothing, and still asks. So it is not starved, although the cluster never settles. */
+  /** The operator keeps sending requests that change nothing. So it is not starved, although the cluster never settles. */
   get isPolling(): boolean {
     return this.#hasAsked && this.#seen.asked - this.#askedAtMove >= idleRequestsMin
   }
@@ -131,7 +129,7 @@ class Movement {
     return true
   }
 
-  /** Time alone would not do, since a busy machine stretches it: the operator must also have written far more than it usually does. */
+  /** Time alone is not enough, because a busy machine is slow. The operator must also have written far more than usual. */
   isEndless(usual: RecordedStep | undefined): boolean {
     if (usual === undefined) return this.#writes > 1_000 || (this.#writes > 20 && this.#busyMs > 45_000)
     const writes = usual.requests.filter(({ changed }) => changed).length

@@ -1,5 +1,5 @@
-// Worker: one cluster with the operator installed, which plays one run after the other. The order is kill, reset, start: an operator that lives
-// through a reset goes on making children.
+// A worker is one cluster with the operator installed, and executes one run at a time. Between runs the order is kill, reset, start,
+// because an operator that survives a reset keeps creating children.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import type { Run } from '../../proof/explore/index.js'
@@ -13,10 +13,10 @@ import { type RunEnvironment, Runner } from './runner.js'
 
 export interface RunResult {
   readonly run: Run
-  /** All that the operator asked, reads too. */
+  /** All of the operator's requests, including reads. */
   readonly asked: readonly HistoryEntry[]
   readonly lateWrites: number
-  /** Those on which it listened at the end, and that no other process can have at the same time. */
+  /** The ports that the operator listened on at the end, and that a second process could not use. */
   readonly fixedPorts: readonly number[]
 }
 
@@ -34,7 +34,7 @@ export class Worker implements RunEnvironment {
   readonly cluster: RunningCluster
   readonly operator: Program
   readonly options: SearchOptions
-  /** A step of the user's is still running, and would act in the next run. */
+  /** Set when a user's step is still running and would interfere with the next run. */
   isSpent = false
   readonly #baseline: Baseline
   #standby: Program | undefined
@@ -87,7 +87,7 @@ export class Worker implements RunEnvironment {
   }
 }
 
-/** A sample is written for a real cluster: its commands succeed, its volumes grow, and its pods fit. */
+/** Samples are written for real clusters, so their volumes must be expandable and their pods must fit. */
 async function makeObliging(cluster: RunningCluster, mayReplaceNode: boolean): Promise<void> {
   await cluster.client.patch({
     apiVersion: 'storage.k8s.io/v1',

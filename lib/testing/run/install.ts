@@ -1,4 +1,4 @@
-// Install: puts an installation into a cluster, with its webhooks pointed at a program and its roles bound to the program's group.
+// Applies an installation to a cluster. It points the webhooks at the program, and binds the roles to the program's group.
 
 import { ApiError, type Client, type KubernetesObject } from '../client.js'
 import { define } from '../define.js'
@@ -6,7 +6,7 @@ import { type Installation, nameOf, type Sourced } from './installation.js'
 import { isOf, webhookKinds } from './kinds.js'
 import type { Grant } from './rights.js'
 
-/** A role that is bound to a program, with its rules as the cluster has them. */
+/** A role that is bound to a program, with its rules as stored in the cluster. */
 export interface BoundRole extends Grant {
   readonly rules: readonly object[]
 }
@@ -25,7 +25,7 @@ interface Hook {
 const rbac = 'rbac.authorization.k8s.io'
 const aggregationTimeoutMs = 5_000 // A selector may match no role at all.
 
-/** Resolves to the group's roles when its kinds are served. Rejects with the file and the object that the API refused. */
+/** Resolves to the group's roles once the CRDs are served. An error names the file and the object that the API rejected. */
 export async function install(
   client: Client,
   { namespace, objects, grants }: Installation,
@@ -38,7 +38,7 @@ export async function install(
   const others = objects.filter(one => !isWebhook(one))
   await defineAll(client, others, address)
   const roles = grants && (await bind(client, grants, group))
-  await defineAll(client, objects.filter(isWebhook), address) // Last: until the program runs, they refuse all that they match.
+  await defineAll(client, objects.filter(isWebhook), address) // Last, because they reject requests until the program runs.
   return roles
 }
 
@@ -53,7 +53,7 @@ async function defineAll(client: Client, objects: readonly Sourced[], address: W
     }
 }
 
-/** Binds them by bindings of its own, so that those of the manifests stay as they are written. */
+/** Creates separate bindings, so that the ones in the manifests stay unchanged. */
 async function bind(client: Client, grants: readonly Grant[], group: string): Promise<readonly BoundRole[]> {
   const roles: BoundRole[] = []
   for (const [at, grant] of grants.entries()) {
@@ -76,7 +76,6 @@ async function bind(client: Client, grants: readonly Grant[], group: string): Pr
   return roles
 }
 
-/** The names of the webhooks in it. */
 export const webhooksOf = (object: KubernetesObject): readonly string[] =>
   hooksOf(object).map(hook => hook.name ?? `conversion of ${object.metadata.name}`)
 
@@ -95,7 +94,7 @@ function pointed(given: KubernetesObject, { port, ca }: WebhookAddress): Kuberne
   return object
 }
 
-/** A handler for `catch` that swallows an ApiError of this status, and throws all else. */
+/** A `catch` handler that ignores an ApiError with this status, and rethrows anything else. */
 export const unless =
   (status: number) =>
   (error: unknown): undefined => {

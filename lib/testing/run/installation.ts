@@ -1,7 +1,6 @@
-// Installation: what a cluster needs for an operator that runs outside it, read from the operator's own manifests.
+// Reads an operator's manifests to find what a cluster needs when the operator runs outside it.
 //
-// They may be a kubebuilder project's `config`, the one file of a release, or what `helm template` writes. Reading needs no cluster, so a bad
-// file is reported before one starts.
+// They can be kubebuilder's `config`, a release file or `helm template` output. Bad files are reported before a cluster starts.
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
@@ -22,19 +21,19 @@ import {
 import { customize } from './kustomization.js'
 import { type Grant, grantsIn } from './rights.js'
 
-/** Files, folders, kustomizations, or objects. */
+/** Paths of files, folders or kustomizations, or objects. */
 export type Manifests = string | readonly (string | KubernetesObject)[]
 
 export interface InstallOptions {
-  /** Its CustomResourceDefinitions. Their conversion webhooks are pointed at it. */
+  /** The program's CustomResourceDefinitions. Their conversion webhooks are pointed at the program. */
   readonly crds?: Manifests
-  /** Its roles and their bindings: it has no other rights. Absent: it is an administrator. */
+  /** The program's roles and bindings. It gets no other permissions. By default, it runs as an administrator. */
   readonly rbac?: Manifests
-  /** Its webhook configurations. Absent: those in `crds` and `rbac`, or else kubebuilder's `config/webhook` beside them. */
+  /** The program's webhook configurations. Default: any found in `crds` and `rbac`, or else kubebuilder's `config/webhook`. */
   readonly webhooks?: Manifests
-  /** Its own namespace. Absent: the one in its manifests, or `default`. */
+  /** The program's namespace. Default: the one in its manifests, or else `default`. */
   readonly namespace?: string
-  /** Its environment, beside PATH, HOME, TMPDIR and KUBECONFIG. */
+  /** Environment variables to set in addition to PATH, HOME, TMPDIR and KUBECONFIG. */
   readonly env?: Readonly<Record<string, string>>
 }
 
@@ -42,11 +41,11 @@ export interface Installation {
   readonly namespace: string
   /** In the order in which they are applied. `source` names the option and the file. */
   readonly objects: readonly Sourced[]
-  /** Undefined: it may do anything. */
+  /** Undefined if the program runs as an administrator. */
   readonly grants: readonly Grant[] | undefined
-  /** The variables that its Deployment fills with its namespace. */
+  /** The variables that the operator's Deployment sets to its namespace. */
   readonly env: Readonly<Record<string, string>>
-  /** What is not installed, as `Deployment manager`. */
+  /** The objects that are not installed, such as `Deployment manager`. */
   readonly skipped: readonly string[]
 }
 
@@ -67,7 +66,7 @@ const configDepthMax = 4 // Enough for config/components/crd/bases/shops.yaml.
 export function readInstallation(options: InstallOptions): Installation {
   if (options.namespace !== undefined && !namespaceForm.test(options.namespace))
     throw new Error(`namespace: ${JSON.stringify(options.namespace)} is not a valid namespace name`)
-  const files = new Map<string, readonly ManifestFile[]>() // One release may be given three times, and have megabytes.
+  const files = new Map<string, readonly ManifestFile[]>() // The same large file may be passed for all three options.
   const ofOption = (option: keyof typeof wanted): Sourced[] => readOption(option, options[option], files)
   const [crds, rbac] = [ofOption('crds'), ofOption('rbac')]
   const read = [...crds, ...rbac, ...ofOption('webhooks')]
@@ -114,7 +113,7 @@ function readOption(option: keyof typeof wanted, given: Manifests | undefined, k
 function refuseMalformed({ source, object }: Sourced): void {
   const kind = [...installedKinds, ...workloadKinds].find(known => known.toLowerCase() === object.kind.toLowerCase())
   if (kind === undefined || isCustom(object)) return
-  // It would be skipped unnoticed, as the kinds are that are not installed.
+  // Otherwise the object would be skipped silently, like any kind that is not installed.
   if (kind !== object.kind) throw new Error(`${source}: unknown kind ${object.kind}: did you mean ${kind}?`)
   if (typeof object.metadata.name !== 'string') throw new Error(`${source}: a ${kind} has no metadata.name`)
   for (const field of ['subjects', 'webhooks']) {
@@ -133,7 +132,6 @@ function namespaceIn(objects: readonly KubernetesObject[]): string | undefined {
 interface Project {
   readonly namespace?: string
   readonly webhooks?: string
-  /** Those that its Deployment fills with its namespace. */
   readonly variables?: readonly string[]
 }
 

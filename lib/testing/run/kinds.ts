@@ -1,4 +1,4 @@
-// Kinds: what of an operator's manifests is installed for a program that runs outside the cluster, and how such objects change their namespace.
+// Lists the kinds that are installed for a program that runs outside the cluster, and moves such objects between namespaces.
 
 import { isCustom } from '../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../client.js'
@@ -9,7 +9,7 @@ export const bindingKinds = ['ClusterRoleBinding', 'RoleBinding']
 /** These are never installed: they would run the operator a second time. */
 export const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
 
-/** In the order of installation. Kinds that can refuse other objects come last. */
+/** In installation order. Kinds that can reject other objects come last. */
 export const installedKinds: readonly string[] = [
   ...['Namespace', 'CustomResourceDefinition', 'PriorityClass', 'StorageClass', 'IngressClass'],
   ...['ServiceAccount', 'ConfigMap', 'Secret', 'Service', ...roleKinds, ...bindingKinds],
@@ -27,7 +27,6 @@ export interface Subject {
   readonly namespace?: string
 }
 
-/** Whether an object is of one of these built-in kinds. */
 export const isOf =
   (kinds: readonly string[]) =>
   (object: KubernetesObject): boolean =>

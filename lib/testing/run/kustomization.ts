@@ -1,7 +1,7 @@
-// Kustomization: applies the patches and the namespace of a kustomization.yaml to the objects that are installed for a program.
+// Applies the patches and the namespace of a kustomization.yaml to the objects that are installed for a program.
 //
-// kubebuilder keeps conversion webhooks and the selectors of webhooks in such patches. Name prefixes, labels, generators, components and
-// replacements are left out. No name changes, so references between the objects still hold.
+// kubebuilder keeps conversion webhooks and webhook selectors in such patches. Name prefixes, labels, generators, components and
+// replacements are ignored. No name changes, so references between the objects stay valid.
 
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -1,11 +1,11 @@
-// Leases: frees those that a program holds, so that its successor need not wait the 15 s until they expire.
+// Frees a program's Leases, so that its successor does not have to wait 15 s for them to expire.
 
 import type { Client } from '../client.js'
 import { unless } from './install.js'
 
 /**
- * Deletes each Lease that would expire and that this user wrote last. One with an owner is something that it made, and stays. The name of a holder
- * tells nothing: a program makes it up. `writers` are by `namespace/name`.
+ * Deletes each expiring Lease that this user wrote last, unless it has an owner and so is one of the program's children. The holder
+ * identity is no help, because programs choose it freely. `writers` is keyed by `namespace/name`.
  */
 export async function freeLeases(client: Client, user: string, writers: Readonly<Record<string, string>>): Promise<number> {
   if (!Object.values(writers).includes(user)) return 0

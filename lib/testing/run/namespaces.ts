@@ -1,7 +1,6 @@
-// Namespaces: those of Linux, not of Kubernetes. Where `unshare` is allowed, they give a plain process two things that a pod has: files at fixed
-// paths, and a network of its own.
+// Uses Linux namespaces, where `unshare` is allowed, to give a plain process a pod's files at their fixed paths and its own network.
 //
-// Neither is a boundary of security. Nothing changes for any other process.
+// Neither is a security boundary. Other processes are not affected.
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { closeSync, lstatSync, mkdirSync, openSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -32,9 +31,9 @@ async function working(choices: readonly (readonly string[])[]): Promise<readonl
 const mountScript = 'mount=$1; shift; while [ "$1" != -- ]; do "$mount" -n --rbind "$1" "$2" || exit; shift 2; done; shift; exec "$@"'
 
 /**
- * A command prefix that puts the namespace file where a pod has it, or no words if the system forbids that. controller-runtime elects no leader
- * without that file. The command sees `folder` as /var/run, with links to all that is really there except `secrets`, since kabuki itself may run in
- * a pod. It also sees the certificates of `home` in /tmp, because many operators hard-code that path.
+ * Returns a command prefix that mounts the namespace file where a pod has it, or nothing if the system forbids that. controller-runtime
+ * needs that file for leader election. The command sees `folder` as /var/run, with links to the real contents except `secrets`, since
+ * kabuki itself may run in a pod. It also sees the certificates from `home` in /tmp, because many operators hard-code that path.
  */
 export async function asInPod(folder: string, namespace: string, home: string | undefined): Promise<readonly string[]> {
   try {
@@ -58,7 +57,7 @@ export function restoring(env: Readonly<Record<string, string>>): readonly strin
   return dropped.length === 0 ? [] : [tool('env'), '--', ...dropped.map(([name, value]) => `${name}=${value}`)]
 }
 
-/** Says whether the folder is there now. It is never removed: other programs may have something mounted on it. */
+/** Returns whether the folder exists now. It is never removed, because other programs may have something mounted on it. */
 function makeMountPoint(folder: string): boolean {
   try {
     if (process.platform === 'linux') mkdirSync(folder, { recursive: true })
@@ -70,13 +69,12 @@ function makeMountPoint(folder: string): boolean {
 
 // The network ------------------------------------------------------------------------------------------
 
-/** Where a program listens. */
 export interface Network {
-  /** What stands before a command that is to run in it. */
+  /** The prefix that runs a command in this network. */
   readonly words: readonly string[]
-  /** The processes that carry its requests. */
+  /** The processes that relay the program's requests. */
   readonly pids: readonly number[]
-  /** To that port of its 127.0.0.1. Undefined: nobody listens there. */
+  /** Connects to a port on the network's 127.0.0.1. Resolves to undefined if nothing listens there. */
   connect(port: number): Promise<Socket | undefined>
   close(): void
 }
@@ -100,10 +98,9 @@ function isolatingWords(): Promise<readonly string[] | undefined> {
   return isolating
 }
 
-/** Whether this system lets a program have a network of its own. */
 export const canIsolate = async (): Promise<boolean> => (await isolatingWords()) !== undefined
 
-/** Runs in the new network, and hands sockets of it to this process: one that listens on the API's port, and those that `connector` asks for. */
+/** Runs in the new network, and passes sockets to this process: a listener on the API's port, and the ones that `connector` requests. */
 const insideScript = `
   const server = net.createServer().listen(port, '127.0.0.1', () => process.send(0, server, () => server.close()))
   process.on('message', ({ id, port }) => {
@@ -111,8 +108,8 @@ const insideScript = `
   })`
 
 /**
- * Runs in the host's network, and relays the connections of that listening socket to the API. It is a process of its own so that `settled` can see
- * whether it has work. It resets only writable sockets: Node never exits after the reset of one that is shutting down.
+ * Runs in the host's network, and relays that listener's connections to the API. It is a separate process so that `settled` can see whether
+ * it is busy. It resets only writable sockets, because Node never exits after resetting one that is shutting down.
  */
 const outsideScript = `
   process.on('message', (_, server) => {
@@ -126,7 +123,7 @@ const outsideScript = `
     process.send(0)
   })`
 
-/** A network with nothing in it but the API, at its usual address. `connect` works only with `isCalled`. Rejects where the system forbids that. */
+/** Creates a network with only the API in it, at its usual address. `connect` works only with `isCalled`. */
 export async function ownNetwork(apiPort: number, isCalled: boolean): Promise<Network> {
   const words = await isolatingWords()
   if (words === undefined) throw new Error('isolate: requires Linux, `unshare`, `nsenter`, `ip` and permission to create namespaces')

@@ -1,8 +1,8 @@
-// Options: checks those of `run` and `replica`. Tests are mostly JavaScript, where no compiler sees a misspelt option or a wrong type.
+// Validates the options of `run` and `replica`. Most tests are JavaScript, where no compiler catches a misspelled option or a wrong type.
 
 import { getOwn } from '../../runtime/std/index.js'
 
-/** What `typeof` must say of each option. Undefined: the code that reads the option checks it. */
+/** The expected `typeof` of each option, or undefined if the code that reads the option validates it. */
 export type OptionTypes = Readonly<Record<string, 'boolean' | 'function' | 'string' | undefined>>
 
 /** Throws a TypeError that names the option. */

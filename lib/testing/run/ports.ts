@@ -1,12 +1,12 @@
-// Ports: those on which a program listens.
+// Finds the TCP ports that a program listens on, by reading /proc.
 
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 
-/** Where Linux begins to choose, unless it is told otherwise. */
+/** The default start of Linux's ephemeral port range. */
 export const ephemeralPortFirst = 32_768
 const listening = '0A'
 
-/** The TCP ports on which a process or its descendants listen. Only Linux tells. */
+/** Includes the ports of the process's descendants. Works only on Linux. */
 export function portsOf(pid: number): readonly number[] {
   const descriptors = familyOf(pid).flatMap(one => namesIn(`/proc/${one}/fd`).map(name => `/proc/${one}/fd/${name}`))
   const open = new Set(descriptors.map(path => orElse('', () => readlinkSync(path))))

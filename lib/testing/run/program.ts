@@ -1,7 +1,7 @@
-// Program: a command that runs on this machine as a client of a cluster, such as an operator under test.
+// Runs a local command, such as an operator under test, as a client of a cluster.
 //
-// Guarantee: it has a user, ports and a folder of its own, and of this process's environment only PATH. It never outlives this process. Nobody starts
-// it again unasked.
+// The program gets its own user, ports and folder, and inherits only PATH from this process. It never outlives this process, and it is
+// never restarted automatically.
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,9 +16,9 @@ import { ephemeralPortFirst, portsOf } from './ports.js'
 import { type Backend, type WebhookRelay, webhookPortDefault } from './webhook-relay.js'
 
 export interface ReplicaOptions {
-  /** False: all is made ready, and `start()` starts it. */
+  /** If false, the program is prepared but does not run until you call `start()`. */
   readonly start?: boolean
-  /** Called when it has ended by itself. Its last output is in `log` by then. With this, a program that runs keeps this process alive. */
+  /** Called when the program exits on its own, after `log` has its last output. If set, a running program keeps this process alive. */
   readonly onExit?: (exit: Exit) => void
 }
 
@@ -29,7 +29,7 @@ export type Programs = Map<Program, readonly number[]>
 
 /** What a program and its replicas share. */
 export interface Template {
-  /** With placeholders, as the values of `env`. */
+  /** These and the values of `env` may contain placeholders. */
   readonly words: readonly string[]
   readonly env: Readonly<Record<string, string>>
   readonly cwd: string
@@ -38,7 +38,7 @@ export interface Template {
   readonly roles: readonly BoundRole[] | undefined
   readonly webhooks: readonly string[]
   readonly skipped: readonly string[]
-  /** What its folder holds at a start, beside its kubeconfig. */
+  /** The files in the program's folder at each start, apart from its kubeconfig. */
   readonly files: Readonly<Record<string, string>>
   readonly relay: WebhookRelay | undefined
   readonly programs: Programs
@@ -55,19 +55,19 @@ const kubeconfigFile = '.kube/config'
 const placeholder = /\{(port|dir|kubeconfig|namespace)\}/g
 
 export class Program {
-  /** Its name in rules and in the history. It stays the same after a restart. */
+  /** The program's user name in fault rules and in the history. It stays the same after a restart. */
   readonly user: string
-  /** The group that it shares with its replicas, and with nobody else. */
+  /** The group that only this program and its replicas belong to. */
   readonly group: string
   readonly namespace: string
-  /** `{dir}`, which is also its HOME and TMPDIR. Each start empties it. */
+  /** The value of `{dir}`, which is also the program's HOME and TMPDIR. Each start empties it. */
   readonly dir: string
   readonly kubeconfig: string
-  /** The roles that are bound to it. Undefined: it is an administrator. */
+  /** The roles that are bound to the program, or undefined if it runs as an administrator. */
   readonly roles: readonly BoundRole[] | undefined
-  /** The names of the webhooks that are pointed at it. */
+  /** The names of the webhooks that point at the program. */
   readonly webhooks: readonly string[]
-  /** What of its manifests was not installed. */
+  /** The objects in the program's manifests that were not installed. */
   readonly skipped: readonly string[]
   readonly #template: Template
   readonly #files: Readonly<Record<string, string>>
@@ -75,10 +75,9 @@ export class Program {
   readonly #guard: Guard
   readonly #claims: ClaimedPort[] = []
   #network = hostNetwork
-  /** The words before its command that mount the files of a pod. */
+  /** The command prefix that mounts a pod's files. */
   #asInPod: readonly string[] = []
   #process: ProcessGroup | undefined
-  /** The process whose end was asked for. */
   #killed: ProcessGroup | undefined
   #hasRun = false
   #isPaused = false
@@ -88,7 +87,7 @@ export class Program {
   #turn: Promise<unknown> = Promise.resolve()
   #stopped: Promise<void> | undefined
 
-  /** Rejects with what is wrong, and then has left nothing behind. */
+  /** Cleans up before it rejects. */
   static async of(template: Template, { start = true, onExit }: ReplicaOptions): Promise<Program> {
     const program = new Program(template, await template.identity(), onExit)
     try {
@@ -119,12 +118,12 @@ export class Program {
     template.relay?.backends.add(this.#backend)
   }
 
-  /** What each `{port}` became: first those of the command, then those of `env`. */
+  /** The value of each `{port}`: first the ones in the command, then the ones in `env`. */
   get ports(): readonly number[] {
     return this.#claims.map(({ port }) => port)
   }
 
-  /** Undefined while it is down. */
+  /** Undefined while the program is not running. */
   get pid(): number | undefined {
     return this.#process?.pid
   }
@@ -133,22 +132,22 @@ export class Program {
     return this.#isPaused
   }
 
-  /** What it wrote to its output and its errors, over all starts since `clear()`: the last MiB. */
+  /** The last MiB of the program's stdout and stderr, across all starts since `clear()`. */
   get log(): string {
     return this.#log.slice(-logLengthMax)
   }
 
-  /** How it has ended by itself since `clear()`: the last thousand times. */
+  /** The last 1,000 times that the program exited on its own since `clear()`. */
   get exits(): readonly Exit[] {
     return this.#exits
   }
 
-  /** Frees the leases that its last process held, and starts another. */
+  /** Frees the Leases that the previous process held, and starts a new process. */
   start(): Promise<void> {
     return this.#inTurn(() => this.#start())
   }
 
-  /** As a crash: SIGKILL, and its leases stay. Resolves when it is gone. */
+  /** Simulates a crash: sends SIGKILL and leaves the Leases in place. Resolves when the process has exited. */
   kill(): Promise<void> {
     const killed = this.#kill() // At once: the caller may hold one of its requests.
     return this.#inTurn(() => killed.then(() => this.#kill()))
@@ -159,7 +158,7 @@ export class Program {
     return this.#inTurn(() => killed.then(() => this.#kill()).then(() => this.#start()))
   }
 
-  /** SIGSTOP: it keeps its connections and its memory, and does nothing. */
+  /** Sends SIGSTOP. The program keeps its connections and memory, but does nothing. */
   pause(): void {
     if (this.#process === undefined) throw new Error(`${this.user} is not running`)
     this.#process.signal('SIGSTOP')
@@ -172,35 +171,35 @@ export class Program {
     this.#isPaused = false
   }
 
-  /** Deletes the Leases that it holds, as if they had expired. Resolves to how many. */
+  /** Deletes the program's Leases, as if they had expired. Resolves to the number deleted. */
   freeLeases(): Promise<number> {
     return this.#template.freeLeases(this.user)
   }
 
-  /** Another process of the same command, with the same rights and webhooks, and a user, ports and a folder of its own. */
+  /** Runs another copy of the command, with the same permissions and webhooks but its own user, ports and folder. */
   async replica(options: ReplicaOptions = {}): Promise<Program> {
     this.#refuseIfStopped()
     checkOptions('replica', options, replicaOptionTypes)
     return Program.of(this.#template, options)
   }
 
-  /** The ports of this machine on which it listens now, and a second process of it could not. Only Linux tells. */
+  /** Returns the host ports that the program listens on and that a second copy could not use. Works only on Linux. */
   fixedPorts(): readonly number[] {
     if (this.pid === undefined || this.#network !== hostNetwork) return []
     return portsOf(this.pid).filter(port => port < ephemeralPortFirst && !this.ports.includes(port))
   }
 
-  /** Forgets its log and its exits. */
+  /** Clears `log` and `exits`. */
   clear(): void {
     this.#log = ''
     this.#exits = []
   }
 
-  /** Kills it for good, and gives up its leases, its ports and its folder. May be called again. */
+  /** Kills the program permanently, and releases its Leases, ports and folder. It is safe to call this more than once. */
   stop(): Promise<void> {
     this.#stopped ??= this.kill().then(async () => {
       const { programs, relay } = this.#template
-      // A cluster that stops has forgotten it. One that does not answer leaves the leases to expire.
+      // A stopping cluster has already removed the program. If the cluster does not respond, the Leases are left to expire.
       if (programs.delete(this) && this.#hasRun) await this.freeLeases().catch(() => undefined)
       relay?.backends.delete(this.#backend)
       if (relay?.backends.size === 0) relay.close()

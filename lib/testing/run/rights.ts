@@ -1,9 +1,9 @@
-// Rights: which of the roles in an operator's manifests are its own.
+// Works out which of the roles in an operator's manifests belong to the operator itself.
 
 import type { KubernetesObject } from '../client.js'
 import { isOf, roleKinds, type Subject, subjectsOf } from './kinds.js'
 
-/** A role, and where it holds. Without a namespace it holds everywhere. */
+/** A role and the namespace that it applies in. Without a namespace, it applies cluster-wide. */
 export interface Grant {
   readonly kind: string
   readonly name: string
@@ -14,8 +14,8 @@ export interface Grant {
 const sampleName = /(^|[-_])(admin|editor|viewer)([-_]role)?$|metrics-reader$/
 
 /**
- * The roles that `objects` bind to the service account of a workload, or else to any service account. If they bind none, as in the `role.yaml` that
- * controller-gen writes, it is all roles but those for the operator's users. Namespaces must be filled in already.
+ * Returns the roles that `objects` bind to a workload's service account, or else to any service account. With no bindings, as in
+ * controller-gen's `role.yaml`, it returns all roles except those for the operator's users. Namespaces must already be filled in.
  */
 export function grantsIn(objects: readonly KubernetesObject[], workloads: readonly KubernetesObject[]): readonly Grant[] {
   const accounts = workloads.map(accountOf)

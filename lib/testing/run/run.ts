@@ -1,4 +1,4 @@
-// Run: installs what a command needs in a cluster, and makes a Program of it.
+// Implements `cluster.run`: installs what a command needs in the cluster, and creates a Program for it.
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -15,18 +15,17 @@ import { Program, type Programs, type ReplicaOptions, replicaOptionTypes } from 
 import { WebhookRelay, webhookFolder } from './webhook-relay.js'
 
 export interface RunOptions extends InstallOptions, ReplicaOptions {
-  /** Where it runs. Absent: where this process does. */
+  /** The program's working directory. Default: the working directory of this process. */
   readonly cwd?: string
-  /** Gives it a network of its own, in which it reaches only the API: ports that are fixed in its code then collide with nobody's. Linux only. */
+  /** Runs the program in its own network, where it reaches only the API, so that hard-coded ports do not collide. Linux only. */
   readonly isolate?: boolean
 }
 
-/** The part of a cluster that a program needs. */
 export interface ProgramHost {
   readonly api: string
   readonly client: Client
   readonly programs: Programs
-  /** Each call gives the next of 1, 2, 3. */
+  /** Returns the next number, starting at 1. */
   count(what: 'groups' | 'users'): number
   kubeconfigFor(account: Account): Promise<string>
   certificate(): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }>
@@ -39,7 +38,7 @@ const optionTypes: OptionTypes = {
 }
 const certificateFolders = ['.', `${webhookFolder}/serving-certs`]
 
-/** A wrong command, option or file is refused before anything is installed. */
+/** Rejects an invalid command, option or file before it installs anything. */
 export async function run(host: ProgramHost, command: readonly string[], options: RunOptions): Promise<Program> {
   const { client } = host
   const { words, cwd } = readCommand(command, options)
@@ -74,7 +73,7 @@ export async function run(host: ProgramHost, command: readonly string[], options
   }
 }
 
-/** Checks the command and the options, and finds the absolute path of the program. Needs no cluster. Throws an Error that says what to do. */
+/** Validates the command and the options, and finds the program's absolute path. This needs no cluster. */
 export function readCommand(command: readonly string[], options: RunOptions): { readonly words: readonly string[]; readonly cwd: string } {
   if (!Array.isArray(command) || !command[0] || command.some(word => typeof word !== 'string'))
     throw new TypeError("the command must be an array of strings, such as ['./bin/manager', '--leader-elect']")

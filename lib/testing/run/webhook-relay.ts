@@ -1,7 +1,6 @@
-// WebhookRelay: what a Service is to an operator's webhooks: one address that stays, and leads to whichever of its processes runs.
+// Acts as the Service for an operator's webhooks: one stable address that forwards bytes to whichever operator process is running.
 //
-// It passes bytes on unread. A call waits while a process runs that does not listen yet, so a test need not know when it is ready; it fails at once
-// while none runs.
+// A call waits if a process is running but not listening yet, so tests need no readiness check. It fails at once if none is running.
 
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
@@ -10,16 +9,15 @@ import * as tls from 'node:tls'
 
 /** A process that may serve webhooks. */
 export interface Backend {
-  /** Undefined: it is down. */
+  /** Returns undefined while the process is down. */
   state(): 'running' | 'paused' | undefined
-  /** Where it may listen. */
+  /** The ports that the process may be listening on. */
   ports(): readonly number[]
   connect(port: number): Promise<Socket | undefined>
-  /** Writes a line into its log. */
   note(line: string): void
 }
 
-/** controller-runtime's, which kubebuilder's main.go has no flag for. */
+/** controller-runtime's default. kubebuilder's main.go has no flag to change it. */
 export const webhookPortDefault = 9443
 /** Where controller-runtime looks for certificates, below TMPDIR. */
 export const webhookFolder = 'k8s-webhook-server'
@@ -32,7 +30,7 @@ export class WebhookRelay {
   readonly backends = new Set<Backend>()
   readonly #server = createServer(socket => void this.#serve(socket)).unref()
   readonly #sockets = new Set<Socket>()
-  /** Where each has shown the certificate. */
+  /** The port on which each backend served the certificate. */
   readonly #found = new WeakMap<Backend, number>()
   readonly #ca: string
 
@@ -40,13 +38,12 @@ export class WebhookRelay {
     this.#ca = ca
   }
 
-  /** Resolves to its port on 127.0.0.1. */
   async listen(): Promise<number> {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening')
     return (this.#server.address() as AddressInfo).port
   }
 
-  /** Ends the connections that are open, so that the next call chooses anew. */
+  /** Closes the open connections, so that the next call picks a backend again. */
   hangUp(): void {
     for (const socket of this.#sockets) socket.destroy()
   }
@@ -80,7 +77,7 @@ export class WebhookRelay {
     const socket = known === undefined ? undefined : await backend.connect(known)
     if (socket !== undefined) return socket
     const ports = backend.ports()
-    // The usual one is asked alone first, so that a port for metrics logs no handshake.
+    // Try the default port first, so that a metrics port does not log a failed handshake.
     for (const some of [ports.filter(port => port === webhookPortDefault), ports.filter(port => port !== webhookPortDefault)]) {
       const port = await Promise.any(some.map(one => this.#verify(backend, one))).catch(() => undefined)
       if (port === undefined) continue
@@ -106,7 +103,7 @@ export class WebhookRelay {
   }
 }
 
-/** What one of them reads the other writes, until both have ended or one breaks. */
+/** Pipes each socket into the other until both have ended or one fails. */
 function joinSockets(one: Socket, other: Socket): void {
   for (const [from, to] of [
     [one, other],

@@ -1,4 +1,4 @@
-// What is learnt from runs without faults, and how alarms become findings.
+// Tests what is learned from runs without faults, and how alarms become findings.
 
 import t from 'tap'
 import { fold, learn, type PlanKind, type Reference, type Run, splitOf, stateText, type Trial } from '../../../lib/proof/explore/index.js'
@@ -198,7 +198,7 @@ t.test('no value of a Secret is in a finding, wherever it was copied to', async 
   const findings = fold(referenceWith(), trials).map(({ run: _, ...finding }) => finding)
   t.strictSame(findings[0]?.lines, [
     'ConfigMap default/web .data.url: db://<secret>, not db://<secret>',
-    'Secret default/second has the wrong value for .data.password'
+    'Secret default/second has the wrong .data.password'
   ])
   t.equal(findings[1]?.lines[0], 'panic: <secret> is not <secret>')
   t.notMatch(JSON.stringify(findings), /hunter2|aHVudGVy/i)

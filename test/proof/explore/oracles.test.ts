@@ -1,4 +1,4 @@
-// The oracles: each row is an operator, what it does without a fault and with one, and what must be said of that.
+// Tests the oracles. Each row gives an operator's behavior with and without a fault, and the alarms that it must raise.
 
 import t from 'tap'
 import { alarmsOf, isExpected, learn, type Plan } from '../../../lib/proof/explore/index.js'

@@ -1,4 +1,4 @@
-// With how much patience an alarm is played again when `--for` is about to end.
+// Tests how much patience an alarm's confirmation gets when `--for` is about to expire.
 
 import t from 'tap'
 import { patienceFor } from '../../../lib/proof/explore/index.js'

@@ -1,4 +1,4 @@
-// The report of an exploration: its verdict, and its forms as text, JUnit and trace.
+// Tests the report of an exploration: its verdict, and its text, JUnit and trace formats.
 
 import t from 'tap'
 import { junitOf, refusedReport, reportOf, reportText, traceOf } from '../../../lib/proof/explore/index.js'

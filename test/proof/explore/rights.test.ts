@@ -1,4 +1,4 @@
-// Rights: what an operator lacked, and what of its roles it never used.
+// Tests the report of an operator's missing and unused permissions.
 
 import t from 'tap'
 import type { HistoryEntry } from '../../../lib/kubernetes/apiserver/index.js'

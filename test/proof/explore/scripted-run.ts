@@ -1,4 +1,4 @@
-// Runs that are written down instead of played: a script says who writes what, and this keeps the store and the history.
+// Builds runs from a script instead of a cluster. The script says who writes what, and this file keeps the store and the history.
 
 import type { Plan, Run } from '../../../lib/proof/explore/index.js'
 

@@ -1,4 +1,4 @@
-// A mistake in a loop hits whichever object the fault falls on. That is one finding; two mistakes stay two.
+// A bug in a loop affects whichever object the fault hits. That must be one finding, while two bugs must stay two.
 
 import t from 'tap'
 import { fold, learn, type Reference, type Run } from '../../../lib/proof/explore/index.js'

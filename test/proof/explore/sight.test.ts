@@ -1,4 +1,4 @@
-// An operator that has done nothing is waited for, unless it cannot know of the steps.
+// Tests that explore waits for an idle operator only if the operator can see the steps.
 
 import t from 'tap'
 import { isBlind } from '../../../lib/proof/explore/index.js'

@@ -1,4 +1,4 @@
-// Benign: differences that are no bug, and are dropped or only noted. An operator that met a fault and recovered need not end as if it had met none.
+// Recognizes differences that are not bugs, and drops them or turns them into notes. Recovering from a fault may leave harmless traces.
 
 import { isExtra, isMissing } from '../differences.js'
 import { time } from '../names.js'
@@ -31,7 +31,6 @@ function isOfPassedCondition({ differences, reading, phase }: StepContext, key: 
   return [...(reading.state(phase).get(key)?.fields.keys() ?? [])].some(other => other.startsWith(list))
 }
 
-/** Why it is only a note. */
 export function excuseOf(context: StepContext, difference: Difference): string | undefined {
   const { key, path, expected, actual } = difference
   const isSoftStatus = path?.startsWith('.status') === true && !isVital(path, actual)
@@ -50,7 +49,7 @@ export function excuseOf(context: StepContext, difference: Difference): string |
 
 function isOfShorterWay(context: StepContext, { key, path, actual }: Difference, isSoftStatus: boolean): boolean {
   const { shorter, unseen, reading } = context
-  // An object that was made anew is not the old one, even if it looks the same.
+  // A recreated object is not the old one, even if it looks the same.
   if (shorter === undefined || unseen === undefined || unseen.role === 'delete') return false
   const other = shorter.get(key)
   if (path === undefined ? actual !== String(other?.objects.length ?? 0) : other === undefined || actual !== other.fields.get(path))

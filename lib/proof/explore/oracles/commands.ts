@@ -1,10 +1,10 @@
-// A command in a pod is left out, or is run where the reference runs none. It may be all that shows of a bug.
+// Detects a command in a pod that is skipped, or that runs more often than in the reference. This may be the only sign of a bug.
 
 import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
 import type { Executions } from '../reading.js'
 
 const never: Executions = { pods: 0, times: 0 }
-/** Who runs a command more often in one step waits for something, which it may not need to do at all. */
+/** A command that runs more often than this in one step is a poll, which may not be needed at all. */
 const timesMax = 2
 /** In a step that lasts so much longer than the reference's, timers fire that the reference has never met. */
 const overtimeMs = 30_000

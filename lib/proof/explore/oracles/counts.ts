@@ -1,4 +1,4 @@
-// More or fewer creations and deletions than in the reference. The state can be right and yet a claim was lost, or a pod never replaced.
+// Detects more or fewer creations and deletions than in the reference. Even a correct final state can hide a lost claim or a stale pod.
 
 import { didIt, neverCame } from '../harm.js'
 import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
@@ -25,7 +25,7 @@ export const counts: Oracle = context => {
 
 interface End {
   readonly life: Life
-  /** It began in the same stretch. */
+  /** The object was created in the same phase. */
   readonly isBrief: boolean
 }
 

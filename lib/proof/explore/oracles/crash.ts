@@ -1,13 +1,13 @@
-// It crashes: it ends by itself, or its log has a panic that its framework caught. To leave after losing the lead is right.
+// Detects an operator that exits on its own, or logs a panic that its framework caught. Exiting after losing leadership is correct.
 
 import { idOf, type Oracle, type Symptom } from '../oracle.js'
 import type { Run } from '../run.js'
 
 const lineLengthMax = 200
 const idLengthMax = 60
-/** Of Go, of controller-runtime and client-go, and of Rust. */
+/** Matches the panics of Go, controller-runtime, client-go and Rust. */
 const panic = /^(?:panic|fatal error): .*|Observed a panic.*|^thread '[^']*' .*panicked at .*/m
-/** How Python, Node and Java name what nobody caught. */
+/** Matches uncaught exceptions in Python, Node and Java. */
 const uncaught = /^(?:Exception in thread "[^"]*" )?[\w.]*(?:Error|Exception)\b.*/gm
 
 export const crash: Oracle = ({ reference, reading: { run, names }, step, phase }) => {

@@ -1,4 +1,4 @@
-// It is deaf: since its watches failed it has given one up, or a step that the reference answers gets no answer at all.
+// Detects an operator that stops watching after a watch error: it drops a watch, or ignores a step that it acts on in the reference.
 
 import type { Oracle } from '../oracle.js'
 import { state } from './state.js'
@@ -7,7 +7,7 @@ export const deaf: Oracle = context => {
   const { fault, step, phase, isStepOfFault, isAfterUnseen, expected } = context
   if (fault !== 'break' && fault !== 'gap' && fault !== 'late') return []
   const lost = step.unwatched ?? []
-  // What happened within a gap it may have missed, and hear well all the same.
+  // An operator can miss the events in a gap and still have working watches.
   const wasTold = fault === 'break' || !(isStepOfFault || isAfterUnseen)
   const isSilent = wasTold && phase.requests.length === 0 && expected.samples.every(one => one.step.requests.some(({ changed }) => changed))
   if ((lost.length === 0 && !isSilent) || state(context).every(({ excuse }) => excuse !== undefined)) return []

@@ -1,5 +1,5 @@
-// A child that was deleted or edited behind the operator's back stays so. Many operators never promise otherwise, so it only counts if this
-// one shows that it means to look after its children.
+// Detects a deleted or edited child that is not restored. Many operators never intend to restore children, so this is a finding only if the
+// operator watches them and a restart restores this one.
 
 import { isMissing } from '../differences.js'
 import type { Oracle } from '../oracle.js'

@@ -1,4 +1,4 @@
-// A leader goes on writing after its lease has run out and another process has taken it.
+// Detects a leader that keeps writing after its lease has expired and another process has taken it.
 
 import type { Oracle } from '../oracle.js'
 

@@ -1,4 +1,4 @@
-// A masked value is not compared with the reference, but within its run: a password stays what it was, and its copies match it.
+// Checks masked values within their own run instead of against the reference: a password must stay the same, and its copies must match it.
 
 import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
 import type { State } from '../state.js'

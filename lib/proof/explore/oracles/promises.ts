@@ -1,4 +1,4 @@
-// One of the user's `always` and `eventually` does not hold.
+// Reports the user's `always` and `eventually` invariants that were violated.
 
 import { idOf, type Oracle } from '../oracle.js'
 import type { Run } from '../run.js'

@@ -1,4 +1,4 @@
-// A step does not end: things never come to rest, or the API goes on refusing the step itself.
+// Detects a step that does not end, because the cluster never settles or the API keeps rejecting the step.
 
 import { addTo } from '../../../runtime/std/index.js'
 import { idOf, type Oracle } from '../oracle.js'

@@ -1,4 +1,4 @@
-// The state differs from the reference: an object is missing or left over, a field has another value, a finalizer sticks.
+// Detects a state that differs from the reference: a missing or leftover object, a wrong field or a stuck finalizer.
 
 import { isExtra, isMissing } from '../differences.js'
 import { harmOf } from '../harm.js'
@@ -36,7 +36,7 @@ function ofObject(context: StepContext, difference: Difference): Told {
   const { reading, phase, step } = context
   const objects = reading.state(phase).get(key)?.objects ?? []
   const stuck = objects.flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? [] : (metadata.finalizers ?? [])))
-  // Those of Kubernetes only wait for other objects.
+  // Built-in finalizers only wait for other objects.
   const own = stuck.filter(name => !/^(kubernetes\.io\/|foregroundDeletion$|orphan$)/.test(name))
   if (own.length > 0) return { ...told('finalizer', 'stuck', `${key} is never deleted: finalizer ${own[0]} is stuck`), rank: 'finalizer' }
   if (reading.revivedIn(phase).some(life => life.key === key))
@@ -57,14 +57,14 @@ function ofField(context: StepContext, { key, expected, actual }: Difference, pa
     // It is the same mistake as a deletion that went through.
     return { oracle: 'state', id: idOf('deleted', key), rank: deletion === undefined ? rank : 'object', title, line: title }
   }
-  const title = `${key} ${actual === undefined ? 'is missing' : expected === undefined ? 'should not have' : 'has the wrong value for'} ${path}`
+  const title = `${key} ${actual === undefined ? 'is missing' : expected === undefined ? 'should not have' : 'has the wrong'} ${path}`
   if (key.startsWith('Secret ') && /^\.(data|metadata\.annotations)/.test(path)) return { oracle: 'state', id, rank, title, line: title }
   const usual = context.expected.samples[0].reading
   const [is, not] = [actual, expected].map(value => value && usual.names.withoutSecrets(context.reading.names.withoutSecrets(value)))
   return { oracle: 'state', id, rank, title, line: `${key} ${path}: ${shown(is, not)}, expected ${shown(not, is)}` }
 }
 
-/** Of a long value, the part where it begins to differ. */
+/** Shortens a long value to the part where it starts to differ. */
 function shown(value: string | undefined, other = ''): string {
   if (value === undefined) return 'absent'
   if (/^[\w<[][^\n]*$/.test(value) && value.length <= valueLengthMax) return value

@@ -1,4 +1,4 @@
-// Break: all watches end just before a step, in one of the ways in which watches end. It finds operators that live on and hear nothing.
+// `break` plans end all watches just before a step, in each way that a watch can end. They find operators that stop receiving events.
 
 import { appliedSteps, type Planner } from './draft.js'
 

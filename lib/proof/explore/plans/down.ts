@@ -1,4 +1,4 @@
-// Down: the operator does not run while a step happens. It finds work that only an event sets off.
+// `down` plans stop the operator during a step. They find work that only an event triggers.
 
 import { appliedSteps, type Draft, missableSteps, type Planner } from './draft.js'
 

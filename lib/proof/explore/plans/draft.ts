@@ -1,4 +1,4 @@
-// Draft: a plan before it has an id and a place in the order. A kind of plan is a function that makes drafts.
+// A draft is a plan that has no id or position yet. Each kind of plan is a function that returns drafts.
 
 import { type Outline, type StepOutline, writeKey } from '../outline.js'
 import type { Plan, WriteName } from '../plan.js'
@@ -9,7 +9,7 @@ export type Planner = (outline: Outline) => Draft[]
 export interface Draft extends Omit<Plan, 'id'> {
   /** What follows the kind and the step in its id. */
   readonly words: readonly (string | number)[]
-  /** 1 is played first. */
+  /** Rank 1 runs first. */
   readonly rank: 1 | 2 | 3
 }
 
@@ -21,7 +21,7 @@ export interface PlannedWrite extends Pick<Draft, 'step' | 'words'> {
   readonly isRoutine: boolean
 }
 
-/** Making the objects again mostly repeats their first making, and those writes are not planned twice. */
+/** Recreating the objects mostly repeats the writes of their first creation, and those are not planned twice. */
 export function plannedWrites({ steps }: Outline): PlannedWrite[] {
   const earlier = new Set(steps.flatMap(({ role, writes }) => (role === 'user' ? writes.map(writeKey) : [])))
   return steps.flatMap(({ name: step, role, writes }) =>
@@ -42,7 +42,6 @@ export function phraseOf({ verb, resource, namespace, name, nth }: WriteName): s
   return `its ${ordinal}${verb} of ${resource} ${objectName(namespace, name)}`.trimEnd()
 }
 
-/** How a plan about watches names what it hits. */
 export interface Watches extends Pick<Draft, 'words'> {
   readonly resource: string
   /** `its watch of pods`. */
@@ -51,7 +50,7 @@ export interface Watches extends Pick<Draft, 'words'> {
   readonly isWritten: boolean
 }
 
-/** What is only changed by Kubernetes itself in a step, as the garbage collector does with all children, shares one plan. */
+/** Resources that only Kubernetes changes in a step, such as garbage-collected children, share one plan if there are many. */
 export function watchesOf(step: StepOutline, resources: readonly string[]): Watches[] {
   const isWritten = (resource: string): boolean =>
     step.applied.includes(resource) || step.writes.some(write => write.resource.split('/')[0] === resource)
@@ -69,11 +68,10 @@ export function watchesOf(step: StepOutline, resources: readonly string[]): Watc
 
 const othersAloneMax = 3
 
-/** The steps that apply something. */
 export const appliedSteps = ({ steps }: Outline): StepOutline[] => steps.filter(({ role }) => role !== 'start')
 
 /**
- * The steps whose state an operator can miss altogether, each with the step that follows. Without the first it would be another workload, and a
+ * Returns the steps that an operator can miss entirely, each with its successor. Missing the first would make a different workload, and a
  * finalizer holds a deletion until the operator has seen it.
  */
 export function missableSteps({ steps }: Outline): (readonly [StepOutline, StepOutline])[] {

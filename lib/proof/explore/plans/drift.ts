@@ -1,10 +1,10 @@
-// Drift: someone deletes or edits what the operator made. It finds children that nobody looks after.
+// `drift` plans delete or edit an object that the operator created. They find children that the operator does not restore.
 
 import type { Made } from '../outline.js'
 import { objectName, shortResource } from '../requests.js'
 import type { Draft, Planner } from './draft.js'
 
-/** Their data is gone with them, or all that is in them. No operator can bring that back. */
+/** Deleting these destroys their data or contents, which no operator can restore. */
 const irreplaceable = ['persistentvolumeclaims', 'persistentvolumes', 'namespaces', 'customresourcedefinitions.apiextensions.k8s.io']
 const why = 'People and other controllers delete and edit objects that they do not own.'
 

@@ -1,4 +1,4 @@
-// Gap: a watch misses events and ends in 410, so the operator lists again. It finds code that needs to see every event, above all a deletion.
+// `gap` plans make a watch miss events and end with 410, forcing a relist. They find code that must see every event, especially deletions.
 
 import { appliedSteps, type Draft, missableSteps, type Planner, watchesOf } from './draft.js'
 
@@ -18,7 +18,7 @@ export const gaps: Planner = outline => [
   ),
   ...appliedSteps(outline).flatMap(step => {
     const { name, role, changed, deleted, applied } = step
-    // A list makes up for missed creations and updates as a late watch does, and `late` plays those.
+    // A relist delivers missed creations and updates just as a delayed watch does, and `late` plans cover those.
     const resources = changed.filter(resource => deleted.includes(resource) || (applied.includes(resource) && role !== 'again'))
     return watchesOf(step, resources).map(
       ({ resource, words, phrase }): Draft => ({

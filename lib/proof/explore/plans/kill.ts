@@ -1,4 +1,4 @@
-// Kill: the operator dies between two writes. It finds work that is only done in the pass that began it.
+// `kill` plans kill the operator between two writes. They find work that is only finished by the reconcile that started it.
 
 import { type Planner, plannedWrites } from './draft.js'
 

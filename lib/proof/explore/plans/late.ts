@@ -1,4 +1,4 @@
-// Late: the watch of one kind lags while the others flow. It finds code that expects to read its own writes from a cache.
+// `late` plans delay the watch of one kind while the others keep up. They find code that expects to read its own writes from a cache.
 
 import type { WriteName } from '../plan.js'
 import { appliedSteps, type Draft, type Planner, phraseOf, waking, watchesOf } from './draft.js'
@@ -11,7 +11,7 @@ export const lateWatches: Planner = outline =>
     return watchesOf(step, role === 'again' ? applied : changed).flatMap(({ resource, words, phrase, isWritten }): Draft[] => {
       const draft = { kind: 'late', step: name, resource, words, rank: role === 'again' ? 3 : isWritten ? 1 : 2, why } as const
       if (!applied.includes(resource)) return [{ ...draft, text: `${phrase} is delayed` }]
-      // An operator that has not heard of the step does nothing, so this watch falls behind only once it has.
+      // An operator does nothing until it sees the step, so this watch is delayed only after that.
       const from = (write: WriteName): Draft => ({ ...draft, write, text: `${phrase} is delayed, starting at ${phraseOf(write)}` })
       const release = role === 'delete' ? writes.findLast(write => write.resource === resource) : undefined
       return [...writes.slice(0, 1).map(from), ...(release === undefined ? [] : [waking(from(release))])]

@@ -1,4 +1,4 @@
-// Leader: the operator cannot renew its lease, and a second process takes over. It finds a leader that goes on.
+// `leader` plans block the operator's lease renewals, so that a second process takes over. They find old leaders that keep writing.
 
 import { appliedSteps, type Planner } from './draft.js'
 

@@ -1,4 +1,4 @@
-// Lose: a write is stored, and its writer is told that it failed. It finds retries that do the same thing twice.
+// `lose` plans store a write but report a failure to the operator. They find retries that do the same thing twice.
 
 import { type Planner, plannedWrites } from './draft.js'
 

@@ -1,12 +1,12 @@
-// Old list: a restarted operator is shown one kind as it was earlier. It finds deletions that are decided on an old view and hit a new object.
+// `old-list` plans give a restarted operator a stale list of one kind. They find deletions based on stale data that hit a new object.
 //
-// Only a list with `resourceVersion=0` may be answered so. An operator that lists consistently gets no such plan.
+// Only a list with `resourceVersion=0` may be stale, so an operator that uses consistent lists gets no such plan.
 
 import type { StepOutline } from '../outline.js'
 import { shortResource } from '../requests.js'
 import { appliedSteps, type Draft, type Planner, waking } from './draft.js'
 
-/** A view goes back over so many steps that changed its kind. */
+/** A stale list goes back at most this many steps that changed its kind. */
 const stepsBackMax = 2
 
 export const oldLists: Planner = outline => {
@@ -22,7 +22,7 @@ export const oldLists: Planner = outline => {
   )
 }
 
-/** Of a kind that the steps write: an old spec, or an old deletion, is what does harm. */
+/** For a kind that the steps write, the damage comes from seeing an old spec or an old deletion. */
 function viewsOf(step: StepOutline, resource: string, then: StepOutline): Draft[] {
   const before = draftOf(step, resource, then, 'before', then === step && step.role === 'user' ? 1 : 2)
   // Without a finalizer the deleted object is gone at once, as it is before the next step.

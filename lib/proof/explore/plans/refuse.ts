@@ -1,4 +1,4 @@
-// Refuse: a write fails once. It finds errors that are dropped, and retries that take another path than the first try.
+// `refuse` plans fail one write once. They find ignored errors, and retries that take a different path from the first attempt.
 
 import { type Planner, plannedWrites } from './draft.js'
 

@@ -1,4 +1,4 @@
-// Restart: the operator starts anew when all is at rest. It finds work that was missed, work that is done twice, and what is kept only in memory.
+// `restart` plans restart the idle operator. They find missed work, repeated work, and state that is kept only in memory.
 
 import { appliedSteps, type Planner } from './draft.js'
 
