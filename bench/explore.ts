@@ -76,7 +76,7 @@ async function play(count: number): Promise<Sample[]> {
   }
   const repeated = Array.from({ length: Math.ceil(count / plans.length) }, () => plans.map(({ plan }) => ({ ...plan })))
   try {
-    await new Search(setting, { reference, runs: reference.runs, quietMs: 0 }, repeated.flat().slice(0, count)).playAll(false)
+    await new Search(setting, { reference, runs: reference.runs, quietMs: 0 }, repeated.flat().slice(0, count)).runAll(false)
   } finally {
     await pool.stop()
   }

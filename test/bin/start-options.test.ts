@@ -102,10 +102,10 @@ const definitions: readonly (readonly [paths: string | readonly string[], names:
 ]
 
 const faults: readonly (readonly [path: string, why: RegExp])[] = [
-  ['crds', /^crds: there is no .*crds in /],
-  ['empty', /^crds: there is nothing in .*empty$/],
-  ['round', /too many kustomizations/],
-  ['values.yaml', /values.yaml: an object without apiVersion or kind/],
+  ['crds', /^crds: .*crds not found in /],
+  ['empty', /^crds: no manifests found in .*empty$/],
+  ['round', /nested too deeply/],
+  ['values.yaml', /values.yaml: an object has no apiVersion or kind/],
   ['torn.yaml', /^crds: .*torn.yaml: .*line 1/]
 ]
 

@@ -136,7 +136,7 @@ t.test('an operator of a release: its rights, its webhooks, its lease', async t 
   })
   await operator.stop()
   t.notOk(existsSync(operator.dir))
-  await t.rejects(operator.start(), /stopped for good/)
+  await t.rejects(operator.start(), /has been stopped/)
 })
 
 t.test('what it starts with', async t => {
@@ -159,14 +159,14 @@ t.test('what it starts with', async t => {
 
 t.test('what is refused', async t => {
   for (const [words, options, why] of [
-    ['./manager --flag', {}, /a list of words/],
-    [['./none'], {}, /no program .\/none in .*: build it first/],
-    [['sh -c true'], {}, /each of its words apart/],
+    ['./manager --flag', {}, /an array of strings/],
+    [['./none'], {}, /program .\/none not found in .*: build it first/],
+    [['sh -c true'], {}, /each argument as a separate string/],
     [[manifests.crds], {}, /make it executable/],
     [['sh'], { roles: 'a' }, /no option roles/],
     [['sh'], { isolate: 'true' }, /isolate must be a boolean/],
     [['sh'], { env: ['A=b'] }, /env must be an object/],
-    [['sh'], { cwd: 'none' }, /no folder/],
+    [['sh'], { cwd: 'none' }, /folder .*none not found/],
     [['sh'], { crds: `${folder}/old.yaml` }, /old.yaml: .*olds.example.com: apiextensions.k8s.io\/v1beta1 is not served/]
   ] as const)
     await t.rejects(cluster.run(words, options), why)

@@ -103,7 +103,7 @@ t.test('a client that goes on is named', async t => {
   await t.rejects(cluster.settled({ quietMs: 1_000, signal: AbortSignal.timeout(10) }), { message: /aborted/ })
   isWriting = false
   await writing
-  await t.rejects(cluster.settled({ quietMs: -1 }), /quietMs lies between 0 and 30000/)
+  await t.rejects(cluster.settled({ quietMs: -1 }), /quietMs must be between 0 and 30000/)
 })
 
 t.test('a program whose child computes in silence is not quiet', { skip: process.platform !== 'linux' && 'only Linux tells' }, async t => {
