@@ -9,11 +9,12 @@ import * as path from 'node:path'
 import t, { type Test } from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { kubectlEnv, portStart } from '../e2e/cluster.js'
+import { unlessLong } from '../long.js'
 import { openChromium, unlessChromium } from '../page/browser.js'
 import { readPage } from './page.js'
 import { sight } from './sighting.js'
 
-const long = { skip: process.env.KABUKI_LONG !== '1' && 'only in test:long', timeout: 1_200_000 }
+const long = { skip: unlessLong, timeout: 1_200_000 }
 const commandMsMax = 600_000
 const pageMsMax = 60_000
 const turnMsMax = 0.05

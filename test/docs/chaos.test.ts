@@ -2,6 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
+import { unlessLong } from '../long.js'
 import { runGuide } from './guide.js'
 import { readPage } from './page.js'
 
@@ -19,6 +20,4 @@ t.test('the CI workflow in the guide uses a tested command', async t => {
   t.ok(readPage(text).blocks.some(({ lines }) => lines.includes(command)))
 })
 
-t.test('the commands print what the guide shows', { skip: process.env.KABUKI_LONG === '1' ? false : 'only in test:long' }, t =>
-  runGuide(t, guide)
-)
+t.test('the commands print what the guide shows', { skip: unlessLong }, t => runGuide(t, guide))

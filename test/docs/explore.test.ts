@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
+import { unlessLong } from '../long.js'
 import { runGuide } from './guide.js'
 
 const text = readFileSync('docs/reference/explore.md', 'utf8')
@@ -12,6 +13,4 @@ t.test('the reference has a row for each kind of plan', async t => {
   t.strictSame(rows.sort(), kinds.match(/[\w-]+/g).sort())
 })
 
-t.test('the commands print what the guide shows', { skip: process.env.KABUKI_LONG === '1' ? false : 'only in test:long' }, t =>
-  runGuide(t, 'docs/guides/find-operator-bugs.md')
-)
+t.test('the commands print what the guide shows', { skip: unlessLong }, t => runGuide(t, 'docs/guides/find-operator-bugs.md'))

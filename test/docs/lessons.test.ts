@@ -7,6 +7,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { isLong } from '../long.js'
 import { figureOf, readPage, unfounded } from './page.js'
 import { recorded } from './record.js'
 import { linesOf } from './run.js'
@@ -18,7 +19,6 @@ const views = 'lib/page/web/views'
 const records = process.env.KABUKI_RECORD === '1'
 const nothing = /(?!)/g
 const only = process.env.KABUKI_SHOW
-const isLong = process.env.KABUKI_LONG !== undefined
 const names = readdirSync(folder).sort()
 const pages = names
   .map(name => ({ name, text: readFileSync(join(folder, name), 'utf8') }))

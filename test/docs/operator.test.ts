@@ -1,8 +1,7 @@
 // Runs the commands of docs/guides/test-an-operator.md, and compares their output with the guide.
 
 import t from 'tap'
+import { unlessLong } from '../long.js'
 import { runGuide } from './guide.js'
 
-t.test('the commands print what the guide shows', { skip: process.env.KABUKI_LONG === '1' ? false : 'only in test:long' }, t =>
-  runGuide(t, 'docs/guides/test-an-operator.md')
-)
+t.test('the commands print what the guide shows', { skip: unlessLong }, t => runGuide(t, 'docs/guides/test-an-operator.md'))

@@ -10,10 +10,11 @@ import * as path from 'node:path'
 import t from 'tap'
 import { Lab, type Machine, rerunInOwnNetwork } from '../../build/lab/index.js'
 import { strangerLimits } from '../../lib/io/http/node/strangers.js'
+import { unlessLong } from '../long.js'
 import { command, run, until } from './cluster.js'
 import { isReady, pod, service } from './real-nodes/site.js'
 
-const obstacle = process.env.KABUKI_LONG === '1' ? Lab.obstacle(['etcd', 'kubectl', 'curl', 'setpriv', 'ss']) : 'only with KABUKI_LONG'
+const obstacle = unlessLong || Lab.obstacle(['etcd', 'kubectl', 'curl', 'setpriv', 'ss'])
 if (obstacle !== undefined) {
   t.plan(0, obstacle)
   process.exit()

@@ -8,10 +8,10 @@ import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { startCluster } from '../../lib/testing/index.js'
 import { noKubectl } from '../kubernetes/apiserver/fixture-cluster.js'
+import { unlessLong } from '../long.js'
 
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
-const isLong = process.env.KABUKI_LONG === '1'
-const skip = isLong ? noKubectl : 'runs under KABUKI_LONG=1'
+const skip = unlessLong || noKubectl
 
 t.test('rules of the API', { skip, timeout: 300_000 }, async t => {
   const cluster = await startCluster({ apiservers: 2 })

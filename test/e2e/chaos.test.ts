@@ -1,12 +1,13 @@
 // Checked chaos on real threads: users and watchers over HTTPS while the cluster is broken at random, then the verdict of the checkers.
-// `KABUKI_CHAOS_SECONDS` asks for that much of it (`npm run test:long` does), `KABUKI_CHAOS_SEED` for what a seed draws.
+// `test:long` runs it. KABUKI_CHAOS_SECONDS sets the duration, and KABUKI_CHAOS_SEED the seed.
 
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
+import { unlessLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
 
-const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 0)
+const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 200)
 const seed = Number(process.env.KABUKI_CHAOS_SEED ?? 1)
 const roundSeconds = 60
 /** Of a round beside its chaos: what is healed may take that long to become what was asked for, and threads are slow to begin. */
@@ -29,7 +30,7 @@ t.test('wrong use: what is wrong', async t => {
   t.match(stderr, /there is no fault "meteor"\. Use a list of kill, 'kill --power', pause, cut, slow/)
 })
 
-const skip = seconds === 0 && 'set KABUKI_CHAOS_SECONDS, as npm run test:long does'
+const skip = unlessLong
 t.test(`${seconds} s of chaos break no promise`, { timeout: timeoutMs + 120_000, skip }, async t => {
   const twice = ['--apiservers', '2', '--controller-managers', '2', '--schedulers', '2']
   const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--node-grace', '5s', ...twice] })

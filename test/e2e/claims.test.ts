@@ -4,6 +4,7 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
+import { unlessLong } from '../long.js'
 import { run, TestCluster, until } from './cluster.js'
 
 const nobody = 65_534
@@ -25,7 +26,7 @@ const pod = (name: string, claimName: string, container: object = { image: 'busy
   }
 })
 
-t.test('claims', { timeout: 900_000, skip: process.env.KABUKI_LONG === undefined && 'runs in test:long' }, async t => {
+t.test('claims', { timeout: 900_000, skip: unlessLong }, async t => {
   const folder = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-claims-'))
   const [dataDir, module] = [path.join(folder, 'data'), path.join(folder, 'waits.mjs')]
   fs.writeFileSync(module, 'export default ({ signal }) => new Promise(end => signal.addEventListener("abort", end))')

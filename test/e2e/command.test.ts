@@ -8,12 +8,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import type { ActorLine, ClusterStatus } from '../../lib/kubernetes/health/index.js'
+import { isLong } from '../long.js'
 import { command, node, type Output, portStart, runNode, TestCluster, until } from './cluster.js'
 
 const nobody = 65_534
 const graceMs = 4_000
 const dayMs = 86_400_000
-const days = process.env.KABUKI_LONG === undefined ? 1 : 13 // That the clock is advanced: two seconds each.
+const days = isLong ? 13 : 1 // How far the clock is advanced. Each day takes two seconds.
 const kabuki = (...args: string[]) => runNode([command, ...args])
 const isGone = (pid: number): boolean => {
   try {

@@ -5,11 +5,11 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
+import { isLong, unlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 import { startRegistry } from './containers/registry.js'
 import { whyNoContainers } from './containers/system.js'
 
-const isLong = process.env.KABUKI_LONG === '1'
 const missing = whyNoContainers()
 if (missing !== undefined) {
   t.plan(0, missing)
@@ -24,7 +24,7 @@ function userWithRange(): number | undefined {
 }
 
 const uid = isLong ? userWithRange() : undefined
-const skip = !isLong ? 'only with KABUKI_LONG' : uid === undefined && 'NO ORDINARY USER WITH A RANGE IN /etc/subuid'
+const skip = unlessLong || (uid === undefined && 'no ordinary user has a range in /etc/subuid')
 const registry = await startRegistry(skip ? ['busybox'] : ['busybox', 'nginx', 'redis', 'postgres'])
 const home = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-containers-'))
 const dataDir = path.join(home, 'data')

@@ -7,9 +7,10 @@ import { Client } from '../../lib/index.js'
 import { Chronicle } from '../../lib/page/chronicle/index.js'
 import { stageAt } from '../../lib/page/views/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
+import { unlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 
-const skip = process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG=1'
+const skip = unlessLong
 const example = 'examples/actors/budgets.ts'
 const args = ['--nodes', '0', '--stores', '1']
 

@@ -11,6 +11,7 @@ import { kubectlPath } from '../../build/kubectl-layer.js'
 import { freePort } from '../../lib/cluster/free-port.js'
 import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/certificates.js'
 import { Server } from '../compare/server.js'
+import { unlessLong } from '../long.js'
 import { command, kubectlEnv, portStart, until } from './cluster.js'
 
 const assets = execFileSync(process.execPath, [command, 'envtest'], { encoding: 'utf8' }).trim()
@@ -230,14 +231,17 @@ t.test('the folder is made once, and wrong flags are named', async t => {
   t.match(await run('--secure-port'), /--secure-port needs a value/)
   t.match(await run('--authorization-mode=ABAC'), /ABAC is not supported/)
   t.match(await run('--nodes=many'), /is not a number/)
-  t.match(await run('--logging-format=json', '--enable-admission-plugins=PodSecurity,AlwaysPullImages'), /: AlwaysPullImages is not supported/)
+  t.match(
+    await run('--logging-format=json', '--enable-admission-plugins=PodSecurity,AlwaysPullImages'),
+    /: AlwaysPullImages is not supported/
+  )
   const archive = path.join(t.testdir(), 'envtest.tar.gz')
   execFileSync(process.execPath, [command, 'envtest', '--tar', archive])
   t.ok(existsSync(archive))
   t.match(execFileSync('tar', ['tzf', archive], { encoding: 'utf8' }), /envtest\/kube-apiserver\n/)
 })
 
-const noGo = process.env.KABUKI_LONG !== '1' ? 'only in test:long' : spawnSync('go', ['version']).status === 0 ? false : 'there is no Go'
+const noGo = unlessLong || (spawnSync('go', ['version']).status !== 0 && 'there is no Go')
 const setupEnvtest = 'sigs.k8s.io/controller-runtime/tools/setup-envtest@v0.25.3'
 t.test('an operator in Go, by controller-runtime, unchanged; from where setup-envtest keeps what it was given', { skip: noGo }, async t => {
   const folder = t.testdir()

@@ -7,6 +7,7 @@ import * as path from 'node:path'
 import { Etcd3 } from 'etcd3'
 import t, { type Test } from 'tap'
 import { canListen } from '../../lib/cluster/free-port.js'
+import { unlessLong } from '../long.js'
 import { command, type Output, portStart, runNode, TestCluster, until } from './cluster.js'
 import { certificatesAndTokens, usersAndRoles } from './etcd-auth.js'
 import { Etcdctl, etcdctlMissing, freePorts } from './etcdctl.js'
@@ -197,7 +198,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     const found = await copy.json('get', 'flag')
     t.strictSame(found.kvs, saved.kvs, 'its revisions, too')
     t.not(found.header.cluster_id, saved.header.cluster_id, 'it is another cluster')
-    const skip = process.env.KABUKI_LONG === undefined && 'a quarter of a minute: npm run test:long'
+    const skip = unlessLong
     await t.test('which has users and roles', { skip }, t => usersAndRoles(t, copy))
     await t.test('which has a quota: over it nothing grows, until there is room and the alarm is lowered', { skip }, t =>
       quotaOf(t, other, copy)
@@ -334,12 +335,11 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     await until('writes again', async () => (await etcd.run(['put', 'all', 'agree'])).code === 0)
   })
 
-  const perf = process.env.KABUKI_ETCD_PERF === undefined ? 'they take minutes: npm run test:long, or KABUKI_ETCD_PERF=1' : false
-  t.test('etcdctl check perf', { skip: perf }, async t => {
+  t.test('etcdctl check perf', { skip: unlessLong }, async t => {
     const { stdout, stderr } = await etcd.run(['check', 'perf', '--load', 's'])
     t.match(stdout, 'PASS', stderr)
   })
-  t.test('clients that read more at once than its thread may hold', { skip: perf }, async t => {
+  t.test('clients that read more at once than its thread may hold', { skip: unlessLong }, async t => {
     const client = npmClient(endpoints.slice(1, 2))
     const value = Buffer.alloc(1 << 20, 'x')
     for (let at = 0; at < 40; at++) await client.put(`large/${at}`).value(value)

@@ -6,9 +6,9 @@ import { cpSync } from 'node:fs'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
+import { isLong, unlessLong } from '../long.js'
 import { command } from './cluster.js'
 
-const isLong = process.env.KABUKI_LONG === '1'
 const built = fileURLToPath(new URL('../../', import.meta.url))
 const examples = path.join(built, '../examples')
 const { NODE_OPTIONS: _, NODE_TEST_CONTEXT: __, NODE_V8_COVERAGE: ___, ...env } = process.env
@@ -23,7 +23,7 @@ const withCluster = (t: Test, cwd: string, ...program: readonly string[]): void 
   succeeds(t, process.execPath, [command, 'up', '--nodes', '1', '--stores', '1', '--', ...program], cwd)
 
 const unless = (...program: readonly [string, ...string[]]): string | false => {
-  if (!isLong) return 'only in test:long'
+  if (!isLong) return unlessLong
   return spawnSync(program[0], program.slice(1)).status === 0 ? false : `there is no ${program[0]}`
 }
 

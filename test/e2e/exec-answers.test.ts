@@ -4,9 +4,10 @@ import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { type RunningCluster, startCluster } from '../../lib/testing/index.js'
 import { noKubectl } from '../kubernetes/apiserver/fixture-cluster.js'
+import { unlessLong } from '../long.js'
 import { run } from './cluster.js'
 
-const skip = process.env.KABUKI_LONG === '1' ? noKubectl : 'runs under KABUKI_LONG=1'
+const skip = unlessLong || noKubectl
 
 const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'db-0' } }
 const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' } }

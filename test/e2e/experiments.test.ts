@@ -8,9 +8,10 @@ import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { startCluster } from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
+import { unlessLong } from '../long.js'
 import { command, node, runNode, until } from './cluster.js'
 
-const options = { skip: process.env.KABUKI_LONG === '1' ? false : 'only in test:long' }
+const options = { skip: unlessLong }
 const folder = 'examples/chaos'
 const kabuki = (...words: string[]) => runNode([command, ...words], { PATH: `${path.dirname(kubectlPath())}:${process.env.PATH}` })
 

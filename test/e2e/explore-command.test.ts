@@ -7,9 +7,10 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
+import { unlessLong } from '../long.js'
 import { command } from './cluster.js'
 
-const skip = process.env.KABUKI_LONG === '1' ? false : 'only in test:long'
+const skip = unlessLong
 t.setTimeout(900_000)
 
 const { NODE_OPTIONS: _, npm_lifecycle_script: __, ...env } = process.env

@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
 import { explore } from '../../lib/testing/explore/index.js'
+import { unlessLong } from '../long.js'
 
-const long = { skip: process.env.KABUKI_LONG === '1' ? false : 'only in test:long', timeout: 600_000 }
+const long = { skip: unlessLong, timeout: 600_000 }
 
 /** `reconcile` is the body of a function of `site` and `make(name, data)`, which is called once for each Site that the watch brings. */
 function explored(t: Test, reconcile: string, plans: string[], patienceMs: number) {

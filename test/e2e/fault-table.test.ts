@@ -7,10 +7,11 @@ import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import type { RunningCluster } from '../../lib/testing/index.js'
 import { type Reply, type Subject, shape } from '../faults/table/subject.js'
 import { runTable } from '../faults/table/table.js'
+import { unlessLong } from '../long.js'
 import { portStart } from './cluster.js'
 
 const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
-const skip = process.env.KABUKI_LONG === undefined && 'set KABUKI_LONG, as npm run test:long does'
+const skip = unlessLong
 const patienceMs = 1_500
 
 function subjectOf(threads: RunningCluster): Subject {

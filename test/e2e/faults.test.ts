@@ -8,10 +8,11 @@ import type { ChaosParams } from '../../lib/index.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatus, JudgedStatus } from '../../lib/kubernetes/health/index.js'
 import type { RunningCluster, StartOptions } from '../../lib/testing/index.js'
+import { unlessLong } from '../long.js'
 import { command, portStart, runNode, until } from './cluster.js'
 
 const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
-const skip = process.env.KABUKI_LONG === undefined && 'set KABUKI_LONG, as npm run test:long does'
+const skip = unlessLong
 const timeout = 900_000
 /** What is not struck does its work in a few milliseconds. */
 const downMs = 1_000

@@ -8,9 +8,9 @@ import { get } from 'node:https'
 import t, { type Test } from 'tap'
 import { readKubeconfig } from '../../lib/cluster/index.js'
 import { type ApiError, Client, type KubernetesObject } from '../../lib/testing/index.js'
+import { isLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
 
-const isLong = process.env.KABUKI_LONG !== undefined
 const args = isLong ? [] : [`--store-quota-bytes=${16 << 20}`, `--thread-memory-bytes=${512 << 20}`, '--nodes=1', '--stores=1']
 const quotaMib = isLong ? 2048 : 16
 const timeout = isLong ? 3_600_000 : 600_000

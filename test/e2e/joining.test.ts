@@ -6,9 +6,10 @@ import * as path from 'node:path'
 import t from 'tap'
 import { Lab, rerunInOwnNetwork } from '../../build/lab/index.js'
 import { Client, startCluster } from '../../lib/index.js'
+import { unlessLong } from '../long.js'
 import { command, until } from './cluster.js'
 
-const obstacle = process.env.KABUKI_LONG === '1' ? Lab.obstacle(['openssl']) : 'only with KABUKI_LONG'
+const obstacle = unlessLong || Lab.obstacle(['openssl'])
 if (obstacle !== undefined) {
   t.plan(0, obstacle)
   process.exit()

@@ -6,9 +6,10 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { Lab } from '../../build/lab/index.js'
+import { unlessLong } from '../long.js'
 import { until } from './cluster.js'
 
-const obstacle = process.env.KABUKI_LONG === '1' ? (Lab.obstacle(['curl']) ?? Lab.nodeObstacle()) : 'only with KABUKI_LONG'
+const obstacle = unlessLong || (Lab.obstacle(['curl']) ?? Lab.nodeObstacle())
 if (obstacle !== undefined) {
   t.plan(0, obstacle)
   process.exit()

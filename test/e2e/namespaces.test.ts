@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
+import { unlessLong } from '../long.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 import { whyNoContainers } from './containers/system.js'
 
@@ -20,7 +21,7 @@ if (missing !== undefined) {
   t.plan(0, missing)
   process.exit()
 }
-const skip = process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG'
+const skip = unlessLong
 const home = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-namespaces-'))
 t.teardown(() => fs.rmSync(home, { recursive: true, force: true }))
 

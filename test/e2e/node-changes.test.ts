@@ -2,9 +2,10 @@
 
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
+import { unlessLong } from '../long.js'
 import { portStart, TestCluster, until } from './cluster.js'
 
-const skip = process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG=1'
+const skip = unlessLong
 const limitMs = 60_000
 
 t.test('a cluster without nodes gets one, and reset takes it away', { skip }, async t => {

@@ -4,9 +4,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { isCollectable } from '../../lib/kubernetes/controllers/discovery.js'
+import { unlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 
-const skip = process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG=1'
+const skip = unlessLong
 const limitMs = 60_000
 const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
 t.teardown(async () => {

@@ -4,10 +4,11 @@ import { spawn, spawnSync } from 'node:child_process'
 import * as path from 'node:path'
 import t, { type Test } from 'tap'
 import { startCluster } from '../../lib/index.js'
+import { unlessLong } from '../long.js'
 import { portStart, until } from './cluster.js'
 
 const missing = ['kube-scheduler', 'kube-controller-manager'].find(program => spawnSync(program, ['--version']).status !== 0)
-const skip = process.env.KABUKI_LONG !== '1' ? 'only with KABUKI_LONG=1' : missing !== undefined && `${missing} is not on the PATH`
+const skip = unlessLong || (missing !== undefined && `${missing} is not on the PATH`)
 const limitMs = 120_000
 
 /** Answers what it has logged so far. Without a port of its own, it listens nowhere. */

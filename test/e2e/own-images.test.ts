@@ -6,10 +6,11 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { startCluster } from '../../lib/index.js'
+import { unlessLong } from '../long.js'
 import { command, run, runNode, TestCluster, until } from './cluster.js'
 import { whyNoContainers } from './containers/system.js'
 
-const onlyLong = { skip: process.env.KABUKI_LONG !== '1' && 'only in test:long' }
+const onlyLong = { skip: unlessLong }
 const examples = fileURLToPath(new URL('../../../examples/own-images', import.meta.url))
 const app = fileURLToPath(new URL('fixture-app.js', import.meta.url))
 const hasPython = spawnSync('python3', ['--version']).status === 0

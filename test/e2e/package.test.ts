@@ -11,6 +11,7 @@ import t from 'tap'
 import { cacheName } from '../../build/bundles/loader.js'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { deadLinks, existsIn, pagesOf } from '../docs/links.js'
+import { unlessLong } from '../long.js'
 import { kubectlEnv } from './cluster.js'
 import { otherNode, otherReleases } from './other-nodes.js'
 
@@ -198,7 +199,7 @@ t.test('the playground is found below a folder with a space', async t => {
   t.ok(existsSync(path.join(folder, 'page/index.html')))
 })
 
-const rare = { skip: process.env.KABUKI_LONG === undefined && 'only in npm run test:long', timeout: 1_800_000 }
+const rare = { skip: unlessLong, timeout: 1_800_000 }
 
 t.test('the same tarball runs on every Node that it names, twice: the second start takes what the first compiled', rare, async t => {
   mkdirSync(path.join(folder, 'other'))

@@ -6,10 +6,11 @@ import type { Duplex } from 'node:stream'
 import type { Locator, Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { WebSocket } from 'ws'
+import { unlessLong } from '../long.js'
 import { openChromium, unlessChromium } from '../page/browser.js'
 import { type TestCluster, until } from './cluster.js'
 
-const onlyLong = { skip: process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG' }
+const onlyLong = { skip: unlessLong }
 const target = 'namespace=default&pod=talker&container=talker'
 const handshake = {
   connection: 'Upgrade',

@@ -2,9 +2,10 @@
 
 import type { Page } from 'playwright-core'
 import type { Test } from 'tap'
+import { unlessLong } from '../long.js'
 import { type TestCluster, until } from './cluster.js'
 
-const onlyLong = { skip: process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG' }
+const onlyLong = { skip: unlessLong }
 
 const guest = (name: string): string => `cluster: { nodes: 1 }
 manifests: { apiVersion: v1, kind: ConfigMap, metadata: { name: ${name} } }

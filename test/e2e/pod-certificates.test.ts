@@ -4,9 +4,10 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import t from 'tap'
 import { Client, type KubernetesObject, type RunningCluster, startCluster } from '../../lib/testing/index.js'
 import { answer, Signer } from '../kubernetes/kinds/fixture-signer.js'
+import { unlessLong } from '../long.js'
 import { until } from './cluster.js'
 
-const skip = process.env.KABUKI_LONG !== '1' && 'runs under KABUKI_LONG=1'
+const skip = unlessLong
 
 const apiVersion = 'certificates.k8s.io/v1'
 const requests = `/apis/${apiVersion}/namespaces/default/podcertificaterequests`

@@ -1,9 +1,10 @@
 // Faults of links, as pods feel them: on their way to a pod, a Service and the API. Their own node answers DNS, so that goes on.
 
 import t from 'tap'
+import { unlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 
-const skip = process.env.KABUKI_LONG === undefined && 'set KABUKI_LONG, as npm run test:long does'
+const skip = unlessLong
 
 t.test('cuts, delays and losses hit what crosses their link, and nothing else', { skip, timeout: 900_000 }, async t => {
   const cluster = await TestCluster.up({ args: ['--nodes', '2', '--stores', '1'] })

@@ -9,8 +9,9 @@ import t from 'tap'
 import { freePort } from '../../lib/cluster/index.js'
 import { Client, type Program, startCluster } from '../../lib/testing/index.js'
 import { canIsolate } from '../../lib/testing/run/namespaces.js'
+import { unlessLong } from '../long.js'
 
-const long = { skip: process.env.KABUKI_LONG !== '1' && 'runs under KABUKI_LONG=1', timeout: 300_000 }
+const long = { skip: unlessLong, timeout: 300_000 }
 const version = 'served: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}'
 const folder = t.testdir({
   'install.yaml': `

@@ -4,6 +4,7 @@
 
 import t, { type Test } from 'tap'
 import { Lab, rerunInOwnNetwork } from '../../build/lab/index.js'
+import { unlessLong } from '../long.js'
 import { refusals } from './real-nodes/refusals.js'
 import { calledServers } from './real-nodes/servers.js'
 import { isReady, pod, port, Site } from './real-nodes/site.js'
@@ -11,7 +12,7 @@ import { bothWays, often, servedBy, services } from './real-nodes/traffic.js'
 import { exec, logs, portForward, top } from './real-nodes/way-in.js'
 
 const programs = ['kubeadm', 'kubectl', 'kube-proxy', 'kube-scheduler', 'kube-controller-manager', 'curl', 'openssl', 'script', 'ss']
-const obstacle = process.env.KABUKI_LONG === '1' ? (Lab.obstacle(programs) ?? Lab.nodeObstacle()) : 'only with KABUKI_LONG'
+const obstacle = unlessLong || (Lab.obstacle(programs) ?? Lab.nodeObstacle())
 if (obstacle !== undefined) {
   t.plan(0, obstacle)
   process.exit()

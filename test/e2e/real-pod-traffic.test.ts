@@ -3,11 +3,12 @@
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
+import { unlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 import { startRegistry } from './containers/registry.js'
 import { whyNoContainers } from './containers/system.js'
 
-const missing = process.env.KABUKI_LONG === '1' ? whyNoContainers() : 'only with KABUKI_LONG'
+const missing = unlessLong || whyNoContainers()
 if (missing !== undefined) {
   t.plan(0, missing)
   process.exit()

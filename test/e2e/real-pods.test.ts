@@ -4,11 +4,12 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
+import { unlessLong } from '../long.js'
 import { TestCluster, until } from './cluster.js'
 import { startRegistry } from './containers/registry.js'
 import { whyNoContainers } from './containers/system.js'
 
-const skip = process.env.KABUKI_LONG === '1' ? whyNoContainers() : 'only with KABUKI_LONG'
+const skip = unlessLong || whyNoContainers()
 if (skip !== undefined) {
   t.plan(0, skip)
   process.exit()

@@ -17,13 +17,14 @@ import * as kabuki from '../../lib/index.js'
 import { kubernetesVersions, latestVersion } from '../../lib/kubernetes/gates/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import * as actors from '../../lib/system/door/index.js'
+import { unlessLong } from '../long.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 
 const released = fileURLToPath(new URL('../../../test/e2e/released/', import.meta.url))
 const read = (file: string): Buffer => readFileSync(path.join(released, file))
 const listIn = (file: string): string[] => read(file).toString().trim().split(/[,\n]/)
 const laterReleases = ['f9b3146d', '9facf667']
-const rarely = { timeout: 300_000, skip: process.env.KABUKI_LONG === undefined && 'runs in test:long' }
+const rarely = { timeout: 300_000, skip: unlessLong }
 const exported =
   'Chaos ClusterClock Codec Journal NotRunning Runtime callControl canListen claimAddresses claimDataDir controlSocketPath ensurePki freePort ' +
   'noFaults nodeAddress podCidr readFacts resumeClusterMs runWorker scaleMax serveControl serviceCidr syncedBytes undoUnsynced writeFacts writeKubeconfig'

@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
+import { unlessLong } from '../long.js'
 import { startRegistry } from './containers/registry.js'
 import { whyNoContainers } from './containers/system.js'
 
@@ -113,7 +114,7 @@ t.test('a program whose child computes in silence is not quiet', { skip: process
   t.ok(existsSync(`${program.dir}/done`))
 })
 
-const skip = process.env.KABUKI_LONG === undefined && 'only with KABUKI_LONG'
+const skip = unlessLong
 
 t.test('on threads of their own, with stand-ins and three stores', { skip }, async t => {
   const whole = await startCluster({ stores: 3, nodes: 2 })

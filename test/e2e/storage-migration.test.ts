@@ -5,9 +5,10 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { findCondition } from '../../lib/kubernetes/object/index.js'
 import { type RunningCluster, startCluster } from '../../lib/testing/index.js'
+import { unlessLong } from '../long.js'
 import { until } from './cluster.js'
 
-const skip = process.env.KABUKI_LONG !== '1' && 'runs under KABUKI_LONG=1'
+const skip = unlessLong
 
 const home = fs.mkdtempSync(`${tmpdir()}/kabuki-migration-`)
 let cluster: RunningCluster

@@ -1,9 +1,10 @@
 // What a fault cost, as commands tell it: `--wait`, `up` in the foreground, and `chaos run` with a workload of the user's.
 
 import t from 'tap'
+import { unlessLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
 
-const skip = process.env.KABUKI_LONG === undefined && 'set KABUKI_LONG=1, as npm run test:long does'
+const skip = unlessLong
 
 t.test('a cluster with a workload', { skip, timeout: 600_000 }, async t => {
   const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--nodes', '2'] })

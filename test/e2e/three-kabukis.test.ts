@@ -11,10 +11,11 @@ import { ControlPlane, Lab, type Member, rerunInOwnNetwork } from '../../build/l
 import { credentialsOf } from '../../lib/proof/chaos-run/credentials.js'
 import { Round } from '../../lib/proof/chaos-run/round.js'
 import { checkApi } from '../../lib/proof/check/index.js'
+import { unlessLong } from '../long.js'
 import { Balancer } from './three-kabukis/balancer.js'
 import { actsOf, auditLog, auditPolicy, roles, withoutLease } from './three-kabukis/leaders.js'
 
-const obstacle = process.env.KABUKI_LONG === '1' ? Lab.obstacle(['etcd', 'etcdctl', 'curl']) : 'only with KABUKI_LONG'
+const obstacle = unlessLong || Lab.obstacle(['etcd', 'etcdctl', 'curl'])
 if (obstacle !== undefined) {
   t.plan(0, obstacle)
   process.exit()

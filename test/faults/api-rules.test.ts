@@ -8,8 +8,9 @@ import type { ApiRule } from '../../lib/kubernetes/apiserver/index.js'
 import { type ClusterCast, workloads } from '../../lib/proof/workloads/index.js'
 import { type Actor, type AnyActor, ask, type Flow, sleep } from '../../lib/runtime/actor/index.js'
 import { cast } from '../../lib/simulation/node/cluster-seed.js'
+import { unlessLong } from '../long.js'
 
-const skip = process.env.KABUKI_LONG === '1' ? false : 'runs under KABUKI_LONG=1'
+const skip = unlessLong
 const seeds = Number(process.env.RULE_SEEDS ?? 20)
 const forMs = 30_000
 const roundMs = 2_000

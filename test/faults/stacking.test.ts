@@ -2,11 +2,11 @@
 // effects, independently of what the injector lists. `SEED=7` runs one seed, and KABUKI_LONG runs many more.
 
 import t from 'tap'
+import { isLong } from '../long.js'
 import { bundle } from '../runtime/threads/bundle.js'
 import { type Host, simulatedHost, threadsHost } from './stacking/hosts.js'
 import { hourMs, Model, stepMs } from './stacking/model.js'
 
-const isLong = process.env.KABUKI_LONG !== undefined
 const seedsOf = (count: number): number[] =>
   process.env.SEED === undefined ? Array.from({ length: count }, (_, at) => at + 1) : [Number(process.env.SEED)]
 

@@ -6,8 +6,8 @@ import { supervisorOf } from '../../actors/supervisor.js'
 import { loadSystem, simulate } from '../../lib/system/index.js'
 import { compile, importCompiled } from '../../lib/system/node/index.js'
 import { command, runNode } from '../e2e/cluster.js'
+import { isLong, unlessLong } from '../long.js'
 
-const isLong = process.env.KABUKI_LONG === '1'
 const findingSeedsMax = 36
 const passingSeeds = isLong ? 1_000 : 3
 
@@ -55,7 +55,7 @@ for (const { name, broken, work } of examples) {
   })
 }
 
-t.test('without faults each passes on threads', { skip: !isLong && 'only with KABUKI_LONG=1' }, async t => {
+t.test('without faults each passes on threads', { skip: unlessLong }, async t => {
   for (const name of examples.flatMap(({ name }) => [name, `${name}-mended`])) {
     const { code, stdout } = await runNode([command, 'run', fileOf(name), '--for', '1s'])
     t.equal(code, 0, name, { stdout: stdout.slice(-2_000) })

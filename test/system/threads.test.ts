@@ -13,6 +13,7 @@ import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { loadSystem } from '../../lib/system/index.js'
 import { compile, importCompiled } from '../../lib/system/node/index.js'
 import { runOnThreads } from '../../lib/system/threads/index.js'
+import { unlessLong } from '../long.js'
 
 const timeout = 120_000
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
@@ -53,7 +54,7 @@ function systemFile(name: string, handler = '', always = 'true'): string {
   return file
 }
 
-const onlyLong = { skip: process.env.KABUKI_LONG === undefined && 'only with KABUKI_LONG', timeout: 3 * timeout }
+const onlyLong = { skip: unlessLong, timeout: 3 * timeout }
 
 t.test('each kind of fault has its effect, and none is taken for a broken rule', onlyLong, async t => {
   const compiled = compile(systemFile('counter.js'))

@@ -7,6 +7,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { SeedPool } from '../../lib/runtime/threads/seed-pool.js'
+import { isLong } from '../long.js'
 import type { Animal } from './animal.js'
 import { type Habitat, habitats, type runners } from './habitats.js'
 import { type Hunt, hunt } from './hunt.js'
@@ -41,7 +42,6 @@ function soonest(): Animal[] {
     })
 }
 
-const isLong = process.env.KABUKI_LONG !== undefined
 const hunted = isLong ? zoo : soonest()
 
 t.test('what an animal changes is there, once', async t => {

@@ -2,6 +2,7 @@
 // only one kind of target. ONLY=cut runs the rows whose title contains that text.
 
 import type { Test } from 'tap'
+import { isLong } from '../../long.js'
 import { type Row, runRow, tidyUp } from './row.js'
 import { apiRows } from './rows/api.js'
 import { clockRows } from './rows/clocks.js'
@@ -45,7 +46,7 @@ export async function runTable(t: Test, cluster: Subject): Promise<void> {
     const seenWell = new Set<string>()
     for (const [at, [kind, aimAt]] of aims.entries()) {
       const title = `${titleOf(row)}: ${kind}`
-      if (process.env.KABUKI_LONG === undefined && !isInShortForm(row, at, aims.length)) continue
+      if (!isLong && !isInShortForm(row, at, aims.length)) continue
       if (!title.includes(process.env.ONLY ?? '')) continue
       const isTimed = at === 0 && row.mend === undefined && row.isOnce !== true
       const failure = await runRow(cluster, row, await aimAt(cluster), isTimed, seenWell).catch((error: Error) => error.message)

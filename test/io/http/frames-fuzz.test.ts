@@ -13,9 +13,9 @@ import { SpdyConversation } from '../../../lib/io/http/node/streams/spdy-convers
 import { webSocket } from '../../../lib/io/http/node/streams/web-socket.js'
 import { WebSocketConversation } from '../../../lib/io/http/node/streams/web-socket-conversation.js'
 import { type Random, seededRandom } from '../../../lib/runtime/std/index.js'
+import { isLong } from '../../long.js'
 import { cut, field, frame, framesOf, preface, serveOn, Wire } from './http2-frames.js'
 
-const isLong = process.env.KABUKI_LONG === '1'
 const roundsShort = 100
 const eachLongMs = 12_000
 const wanted = { id: 1, stdin: true, stdout: true, stderr: false, tty: true }

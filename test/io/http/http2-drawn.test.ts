@@ -6,9 +6,10 @@ import t from 'tap'
 import { FieldDecoder } from '../../../lib/io/http/node/http2/field-decoder.js'
 import { codes, flags, frames, numberFrame, settingsFrame } from '../../../lib/io/http/node/http2/frames.js'
 import { crc32c, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
+import { isLong } from '../../long.js'
 import { cut, field, frame, framesOf, integer, preface, serveOn, text } from './http2-frames.js'
 
-const seeds = process.env.KABUKI_LONG === '1' ? 1500 : 60
+const seeds = isLong ? 1500 : 60
 const { endHeaders, endStream, padded, priority } = flags
 
 const summary = (method: string, path: string, headers: object, body: Uint8Array): string =>

@@ -2,10 +2,10 @@
 // server's, and what was stored can be read and written back as it is. `KABUKI_LONG` draws for a minute, `KABUKI_DRAWN_SEED` is where to begin.
 
 import t from 'tap'
+import { isLong } from '../../long.js'
 import { Drawer, type Operation, operationsOf } from './drawer.js'
 import { type Answer, TestCluster } from './fixture-cluster.js'
 
-const isLong = process.env.KABUKI_LONG !== undefined
 const firstSeed = Number(process.env.KABUKI_DRAWN_SEED ?? 1)
 const requestsOfSeed = 250 // Then a new server: what was drawn before may have closed the door to everything.
 const seedsUsual = 1

@@ -12,6 +12,7 @@ import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
 import { runInSimulator } from '../../../lib/simulation/node/experiment-host.js'
 import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
+import { isLong, unlessLong } from '../../long.js'
 import { openChromium, unlessChromium } from '../browser.js'
 import { playBuilt } from './built-world.js'
 import { cast, web } from './cast.js'
@@ -132,7 +133,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
   })
 
   // A whole cluster takes half a minute: npm run test:long.
-  for (const workload of ['kv', ...(process.env.KABUKI_LONG === undefined ? [] : ['kubernetes'])])
+  for (const workload of ['kv', ...(isLong ? ['kubernetes'] : [])])
     await t.test(`seed 7 of ${workload} has the hash that it has in Node`, async t => {
       const { page, faults } = await open(t, `#sim=${workload}:7`)
       await page.waitForFunction(() => document.documentElement.dataset.traceHash)
@@ -233,7 +234,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     t.strictSame(faults, [])
   })
 
-  const onlyLong = { skip: process.env.KABUKI_LONG === undefined && 'only with KABUKI_LONG', timeout: 2 * timeout }
+  const onlyLong = { skip: unlessLong, timeout: 2 * timeout }
 
   await t.test('a workload is scaled and restarted, a fault is listed and ended, and the link does it again', onlyLong, async t => {
     const { page, faults } = await open(t, '#seed=7&at=2000&view=objects')

@@ -5,11 +5,12 @@ import { SimulatedCluster } from '../../../lib/faults/sim/index.js'
 import { Chronicle } from '../../../lib/page/chronicle/index.js'
 import { Conductor, linkText, Playground, playgroundsOf, readLink } from '../../../lib/page/playground/index.js'
 import { ringAt, stepAt, stepBeside, tourAt } from '../../../lib/page/views/index.js'
+import { isLong } from '../../long.js'
 import { cast } from './cast.js'
 
 const ms = 1000
 const [c0, c1, c2] = [0, 1, 2].map(number => `control-${number}/store`)
-const seeds = process.env.KABUKI_LONG === undefined ? [7] : Array.from({ length: 25 }, (_, seed) => seed)
+const seeds = isLong ? Array.from({ length: 25 }, (_, seed) => seed) : [7]
 
 function play(script, untilUs, seed = 7) {
   const chronicle = new Chronicle()

@@ -5,13 +5,12 @@ import { readFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { isLong } from '../../long.js'
 
 const command = fileURLToPath(new URL('../../../bundle/kabuki.js', import.meta.url))
 const histories = fileURLToPath(new URL('../../../../test/proof/check/histories/', import.meta.url))
 const check = (args: readonly string[], input: string | Buffer = '') =>
   spawnSync(process.execPath, [command, 'check', ...args], { encoding: 'utf8', input, maxBuffer: 1 << 26 })
-
-const isLong = process.env.KABUKI_LONG !== undefined
 
 t.test('the exit code is the verdict', async t => {
   const cases: [file: string, code: number, says: RegExp][] = [

@@ -13,8 +13,8 @@ import {
   storeQuestion,
   violationPage
 } from '../../../lib/proof/check/index.js'
+import { isLong } from '../../long.js'
 
-const isLong = process.env.KABUKI_LONG !== undefined
 const sample = (seed: number, watches = 2): History =>
   sampleHistory({ seed, operations: 3000, clients: 10, keys: 50, lostShare: 0.02, watches })
 const head = '{"format":"kabuki history","version":1,"kind":"store"}'

@@ -6,12 +6,12 @@ import { historyFiles } from '../../../lib/proof/search/history-files.js'
 import { workloads } from '../../../lib/proof/workloads/index.js'
 import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
 import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
+import { isLong, unlessLong } from '../../long.js'
 
-const isLong = process.env.KABUKI_LONG !== undefined
 const seeds = isLong ? [1, 2, 3, 4] : [1]
 
 for (const [workload, { cast }] of Object.entries(workloads))
-  t.test(workload, { skip: !isLong && cast === 'store' && 'set KABUKI_LONG, as npm run test:long does' }, async t => {
+  t.test(workload, { skip: cast === 'store' && unlessLong }, async t => {
     for (const seed of seeds) {
       const answer = (cast === 'store' ? runStore : runCluster)(seed, { workload, options: { forMs: 4_000 }, history: true })
       t.strictSame(answer.violations, [])

@@ -4,8 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { junitOf, readExperiment, reportLines } from '../../../lib/proof/experiment/index.js'
 import { runInSimulator } from '../../../lib/simulation/node/experiment-host.js'
+import { isLong } from '../../long.js'
 
-const isLong = process.env.KABUKI_LONG === '1'
 const folder = 'examples/chaos'
 const load = name => readFileSync(`${folder}/${name}`, 'utf8')
 const small = 'cluster: { nodes: 1, stores: 1 }\n'

@@ -7,9 +7,9 @@ import t, { type Test } from 'tap'
 import { exercised } from '../../../bin/commands/sim/summary.js'
 import { type Lot, type LotFound, rareText, search } from '../../../lib/proof/search/search.js'
 import { commandOf, type RunOptions, type WorkloadName, workloads } from '../../../lib/proof/workloads/index.js'
+import { isLong } from '../../long.js'
 import { here } from './here.js'
 
-const isLong = process.env.KABUKI_LONG !== undefined
 const seedsCount = Number(process.env.KABUKI_SIM_SEEDS ?? (isLong ? 96 : 10))
 const firstSeed = 1000
 const twiceShare = 0.1 // The fraction of seeds that run a second time, in any thread.

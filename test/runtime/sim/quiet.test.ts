@@ -8,8 +8,7 @@ import { perform, type WorkloadName, workloads } from '../../../lib/proof/worklo
 import { cast, runSeed as clusterSeed } from '../../../lib/simulation/node/cluster-seed.js'
 import { runSeed as storeSeed } from '../../../lib/simulation/node/store-seed.js'
 import { wireCopy } from '../../../lib/simulation/node/wire-copy.js'
-
-const isLong = process.env.KABUKI_LONG !== undefined
+import { isLong } from '../../long.js'
 
 t.test('without faults every write is acknowledged, and the operations asked for come about', async t => {
   const rows: [WorkloadName, number][] = [

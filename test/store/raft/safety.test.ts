@@ -3,9 +3,10 @@
 // a healed cluster must converge.
 
 import t from 'tap'
+import { isLong } from '../../long.js'
 import { migration, storm, stuck } from './storm.js'
 
-const seeds = Number(process.env.RAFT_SEEDS ?? 150)
+const seeds = Number(process.env.RAFT_SEEDS ?? (isLong ? 1000 : 150))
 
 const first = Number(process.env.RAFT_SEED ?? 1)
 const last = process.env.RAFT_SEED === undefined ? seeds : first

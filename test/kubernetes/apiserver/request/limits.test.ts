@@ -11,10 +11,10 @@ import { Environment } from '../../../../lib/kubernetes/cel/index.js'
 import { parseFieldSelector, parseLabelSelector, StatusError } from '../../../../lib/kubernetes/object/index.js'
 import { formatYaml, readYaml } from '../../../../lib/kubernetes/yaml/index.js'
 import { integerBelow, type Random, seededRandom } from '../../../../lib/runtime/std/index.js'
+import { isLong } from '../../../long.js'
 import { type Answer, TestCluster } from '../fixture-cluster.js'
 import { configMap, configMaps, deployment, deployments, pods } from '../samples.js'
 
-const isLong = process.env.KABUKI_LONG !== undefined
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
 await cluster.admitPods()
