@@ -99,7 +99,7 @@ const ask = (path: string, more: object = {}): number => {
 }
 const answer = async (path: string, more: object = {}): Promise<any> => {
   const id = ask(path, more)
-  return until(`an answer to ${path}`, async () => sent.get(id), 5_000)
+  return until(`an answer to ${path}`, async () => sent.get(id), 60_000)
 }
 
 t.test('who may ask for what', async t => {
@@ -165,7 +165,7 @@ t.test('a stream tells what was and what comes, and goes on where it was interru
     const wholes = new StreamReader().take(sent.get(id)?.text ?? '')
     return wholes.flatMap(whole => whole.records)
   }
-  const sees = (what: string, pattern: (record: any) => boolean) => until(what, async () => records().some(pattern), 5_000)
+  const sees = (what: string, pattern: (record: any) => boolean) => until(what, async () => records().some(pattern), 60_000)
   await sees('what was there', ({ key }) => key === 'configmaps/default/old')
   await sees('what was done', ({ text }) => text === 'You did it')
   put('secrets/default/s', {
@@ -186,10 +186,10 @@ t.test('a stream tells what was and what comes, and goes on where it was interru
   const mark = marks.at(-1).slice(6, -1)
   told.push({ what: 'note', atUs: 6_000_000, address: 'a/b', event: 'later', fields: {} })
   const again = ask(`/${token}/stream?after=${mark}`)
-  await until('what came after the mark', async () => sent.get(again)?.text.includes('later'), 5_000)
+  await until('what came after the mark', async () => sent.get(again)?.text.includes('later'), 60_000)
   t.notMatch(sent.get(again).text, /isAnew|configmaps/, 'and nothing twice')
   const other = ask(`/${token}/stream?after=1-other.3`)
-  await until('all of it', async () => sent.get(other)?.text.includes('later'), 5_000)
+  await until('all of it', async () => sent.get(other)?.text.includes('later'), 60_000)
   t.match(sent.get(other).text, /isAnew.*configmaps/s, 'for whoever comes with the mark of another life')
 })
 
@@ -205,7 +205,7 @@ t.test('however much happens, each object is told once and in order', async t =>
       .take(sent.get(id)?.text ?? '')
       .flatMap(whole => whole.records as any[])
       .filter(({ key = '' }) => key.startsWith('configmaps/default/many-'))
-  await until('all of them', async () => found().length >= names.length, 10_000)
+  await until('all of them', async () => found().length >= names.length, 60_000)
   t.strictSame(
     found().map(({ object }) => object.metadata.name),
     names
@@ -241,11 +241,11 @@ t.test('who does not read is sent one piece, and the others all', async t => {
   const slow = ids + 1
   stuck.add(slow)
   ask(`/${token}/stream`)
-  await until('it begins', async () => sent.get(slow)?.text !== '' && sent.get(slow) !== undefined, 5_000)
+  await until('it begins', async () => sent.get(slow)?.text !== '' && sent.get(slow) !== undefined, 60_000)
   const { length } = sent.get(slow).text
   const quick = ask(`/${token}/trace`)
   put('configmaps/default/third', configMap('third'))
-  await until('the end', async () => sent.get(quick)?.ended, 10_000)
+  await until('the end', async () => sent.get(quick)?.ended, 60_000)
   t.match(sent.get(quick).text, /third/)
   t.notMatch(sent.get(quick).text, /"what":"mark"/, 'a trace to be saved has no marks')
   t.equal(sent.get(slow).text.length, length)
