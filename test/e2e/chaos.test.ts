@@ -53,7 +53,7 @@ t.test(`${seconds} s of chaos break no promise`, { timeout: timeoutMs + 120_000,
   )
 })
 
-t.test('interrupted, it heals before it leaves, and leaves no namespace', { timeout: 120_000 }, async t => {
+t.test('interrupted, it heals before it leaves, and leaves no namespace', { timeout: 120_000, skip: unlessLong }, async t => {
   const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--zones', 'a,b', '--node-grace', '3s'] })
   t.teardown(() => cluster.end('SIGKILL'))
   t.match(await cluster.kabukiOk('chaos', 'slow', 'worker-1', '--by', '20ms'), /slowed worker-1 and all others by 20ms/)

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
 import { ensurePki } from '../../lib/cluster/pki/pki.js'
+import { unlessLong } from '../long.js'
 import { findEtcd, RealEtcd } from '../store/storage/real-etcd.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 import { findGears, makeGears } from './gears.js'
@@ -15,6 +16,7 @@ import { connectHttp2, overHttp2 } from './requests.js'
 
 const found = findEtcd()
 const timeoutMs = 600_000
+const long = { timeout: timeoutMs, skip: unlessLong }
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const writes = 120
 
@@ -127,7 +129,7 @@ else {
     await findGears(t, cluster)
   })
 
-  t.test('an etcd that holds still is waited for; after a restore nothing is served from before', { timeout: timeoutMs }, async t => {
+  t.test('an etcd that holds still is waited for; after a restore nothing is served from before', long, async t => {
     const etcd = await RealEtcd.start(found.etcd, 1)
     t.teardown(() => etcd.stop())
     const args = ['--nodes', '0', '--etcd-servers', await etcd.leader()]
@@ -201,7 +203,7 @@ else {
     t.match(await cluster.kubectlOk('get', 'nodes', '--no-headers'), /^worker-1 +Ready/m)
   })
 
-  t.test('members', { timeout: timeoutMs }, async t => {
+  t.test('members', long, async t => {
     const etcd = await RealEtcd.start(found.etcd, 1)
     t.teardown(() => etcd.stop())
     const url = await etcd.leader()

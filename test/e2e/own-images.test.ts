@@ -42,7 +42,7 @@ async function runPod(name: string, container: object, spec: object = {}): Promi
   await cluster.kubectlOk('run', name, `--image=${own.image}`, `--overrides=${overrides}`)
 }
 
-t.test('a Node and a Python server have three replicas each, and a probe tells what a dead node cost them', async t => {
+t.test('a Node and a Python server have three replicas each, and a probe tells what a dead node cost them', onlyLong, async t => {
   if (!hasPython) t.skip('Python: there is no python3')
   const servers = { 'node-app': [process.execPath, 'server.mjs'], ...(hasPython && { 'python-app': ['python3', 'server.py'] }) }
   const names = Object.keys(servers)

@@ -1,7 +1,7 @@
 // What released versions offered and stored: the names and commands they had are there, and their data opens, whole.
 //
 // `released/` has a folder for each, named after its commit: a data directory (three stores, two nodes, stopped cleanly; the keys are of a
-// throwaway authority) and a saved state of the same. `npm run test:long` adds what takes a process for each command.
+// throwaway authority) and a saved state of the same. `npm run test:long` adds the upgrades, and the checks that start many processes.
 // `workloads.txt` lists the kind, name, uid and generation (or revision) of the workloads and pods in the saved state.
 
 import { execFileSync } from 'node:child_process'
@@ -264,7 +264,7 @@ t.test('9facf667: a trace', async t => {
 // Upgrades -------------------------------------------------------------------------------------------------
 
 for (const release of ['fcfb5f8', 'f9b3146d', '9facf667'] as const) {
-  t.test(`${release}: upgraded step by step to the latest Kubernetes`, release === '9facf667' ? { timeout: 600_000 } : rarely, async t => {
+  t.test(`${release}: upgraded step by step to the latest Kubernetes`, { ...rarely, timeout: 600_000 }, async t => {
     const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-released-'))
     t.teardown(() => rmSync(folder, { recursive: true, force: true }))
     execFileSync('tar', ['-xzf', path.join(released, release, 'data.tar.gz'), '-C', folder])

@@ -5,6 +5,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync 
 import * as path from 'node:path'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
+import { unlessLong } from '../long.js'
 import { command, kubectlEnv, node, type Output, portStart, run, runNode, until } from './cluster.js'
 
 const small = ['--nodes', '0', '--stores', '1']
@@ -37,7 +38,7 @@ const kubectl = (dataDir: string, ...args: string[]): Promise<Output> =>
 const isUp = ({ said }: Up): boolean => said().includes('kabuki is up')
 const isDecided = (one: Up): boolean => isUp(one) || one.said().includes('kabuki: ')
 
-t.test('six at once want the same port: each gets one, and its own kubeconfig leads to it', { timeout: 600_000 }, async t => {
+t.test('six at once want the same port: each gets one, and its own kubeconfig leads to it', { skip: unlessLong }, async t => {
   const directory = t.testdir()
   const dataDirOf = (at: number): string => path.join(directory, String(at))
   const all = Array.from({ length: 6 }, (_, at) => up(['--data-dir', dataDirOf(at), '--port', String(portStart), ...small]))

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
 import { SmallDisk } from '../io/disk/small-disk.js'
+import { unlessLong } from '../long.js'
 import { command, type Output, runNode, TestCluster, until } from './cluster.js'
 import { Etcdctl, etcdctlMissing, freePorts } from './etcdctl.js'
 
@@ -84,7 +85,7 @@ t.test('the state of a cluster is saved, running or stopped, and restored as ano
   })
 })
 
-t.test('the store moves to other machines while it serves, and is there when the cluster starts again', { timeout: 600_000 }, async t => {
+t.test('the store moves to other machines while it serves, and is there when the cluster starts again', { skip: unlessLong }, async t => {
   const dataDir = path.join(scratch, 'moved')
   const cluster = await up(t, dataDir)
   t.equal((await create(cluster, 'before')).code, 0)

@@ -10,6 +10,7 @@ import { workerUrl } from '../../lib/cluster/modules.js'
 import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import type { Ref } from '../../lib/runtime/actor/index.js'
+import { unlessLong } from '../long.js'
 import { command, portStart, runNode, until } from './cluster.js'
 import { connectHttp2, type Kubeconfig, overHttp2 } from './requests.js'
 import type { WatchingArgs, WatchingProtocol } from './watching.js'
@@ -272,7 +273,7 @@ t.test('an informer and 200 watchers, through the death of the leader and of the
 })
 
 // Node 20 aborts the whole process if it reads HTTP/2 sockets of a worker that was terminated: a killed thread closes its sockets first.
-t.test('the apiserver is killed while its connections are full: the process lives', { timeout: 600_000 }, async t => {
+t.test('the apiserver is killed while its connections are full: the process lives', { timeout: 600_000, skip: unlessLong }, async t => {
   const cluster = await start()
   t.teardown(() => cluster.stop())
   const admin = readKubeconfig(cluster.kubeconfig)

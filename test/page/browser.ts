@@ -1,9 +1,10 @@
-// Browser: a real Chromium for tests of the page. Where there is none they say so.
+// Starts Chromium for the dashboard's tests. They run in test:long.
 
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type Browser, chromium, type Page } from 'playwright-core'
 import { pageFolder, serveFolder } from '../../bin/commands/playground/page-folder.js'
+import { unlessLong } from '../long.js'
 
 const names = ['chromium', 'chromium-browser', 'google-chrome']
 
@@ -23,7 +24,7 @@ export const chromiumPath = (process.env.PATH ?? '')
 
 /** For `t.test`: a reason to skip, or none. */
 export const unlessChromium = {
-  skip: chromiumPath === undefined && `there is no ${names.join(', ')} on PATH: the page is NOT tested in a browser`
+  skip: unlessLong || (chromiumPath === undefined && `there is no ${names.join(', ')} on PATH`)
 }
 
 /** It asks nobody but the page. */

@@ -3,6 +3,7 @@
 import t from 'tap'
 import { FileTree, root } from '../../../lib/containers/filesystem/file-tree.js'
 import { programs } from '../../../lib/containers/shell/node/program-table.js'
+import { unlessLong } from '../../long.js'
 import { limitMs, ShellTest } from './harness.js'
 
 const warnings: string[] = []
@@ -51,7 +52,7 @@ t.test('what is not built is named', async t => {
   }
 })
 
-t.test('a script that allocates ends alone', async t => {
+t.test('a script that allocates ends alone', { skip: unlessLong }, async t => {
   const bystander = await shell.begin('x=kept; trap "echo \\$x; exit" TERM; echo up; sleep 1000 & wait')
   await shell.until(bystander, ({ stdout }) => stdout === 'up\n')
   const greedy = [
@@ -82,7 +83,7 @@ t.test('a script that allocates ends alone', async t => {
   t.strictSame(steady.exit, { code: 0 }, 'what is let go is counted no more')
 })
 
-t.test('a script that recurses, forks or loops ends with a message, or can be ended', async t => {
+t.test('a script that recurses, forks or loops ends with a message, or can be ended', { skip: unlessLong }, async t => {
   const rows: [script: string, said: RegExp][] = [
     ['f() { f; }; f', /maximum nesting level exceeded/],
     ['x=x; echo $((x))', /recursion level exceeded/],

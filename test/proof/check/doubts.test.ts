@@ -16,6 +16,7 @@ import {
 import type { PlainOp } from '../../../lib/proof/check/store/history.js'
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp, StoreTxn } from '../../../lib/store/storage/index.js'
+import { unlessLong } from '../../long.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const lost = { ok: false, error: { code: 'timeout', definite: false, detail: '' } } as const
@@ -213,7 +214,7 @@ t.test('the search and the slow one agree, on right histories and on wrong ones'
   t.ok(found.passed > runs / 4 && found.violated > runs / 10, JSON.stringify(found))
 })
 
-t.test('many lost answers of many clients are decided, though nobody watched', async t => {
+t.test('many lost answers of many clients are decided, though nobody watched', { skip: unlessLong }, async t => {
   for (const seed of [1, 2]) {
     const history = sampleHistory({ seed, operations: 30_000, clients: 50, keys: 300, lostShare: 0.05, watches: 0 })
     const question = { history, isWhole: () => true, compactedMax: 0, isQuiet: true }

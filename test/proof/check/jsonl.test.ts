@@ -13,7 +13,7 @@ import {
   storeQuestion,
   violationPage
 } from '../../../lib/proof/check/index.js'
-import { isLong } from '../../long.js'
+import { isLong, unlessLong } from '../../long.js'
 
 const sample = (seed: number, watches = 2): History =>
   sampleHistory({ seed, operations: 3000, clients: 10, keys: 50, lostShare: 0.02, watches })
@@ -136,8 +136,8 @@ function spoil(history: History): RangeOperation | undefined {
   return victim
 }
 
-t.test('of thousands of operations the few that contradict each other are left', async t => {
-  for (let seed = 1; seed <= (isLong ? 10 : 1); seed++) {
+t.test('of thousands of operations the few that contradict each other are left', { skip: unlessLong }, async t => {
+  for (let seed = 1; seed <= 10; seed++) {
     const history = sample(seed)
     if (spoil(history) === undefined) return t.fail('nothing to spoil')
     const question = storeQuestion(history)

@@ -1,6 +1,6 @@
-// Seeds of every workload, and those that found something before. `KABUKI_SIM_SEEDS` asks for that many instead of 10.
+// Seeds of every workload. `KABUKI_SIM_SEEDS` asks for that many instead of 10.
 //
-// `npm run test:long` runs 96 (`KABUKI_LONG`), and those of whole clusters that found something before: each takes some seconds.
+// `npm run test:long` runs 96 (`KABUKI_LONG`), and the seeds that once found a bug.
 
 import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -23,9 +23,7 @@ interface Regression {
   readonly seed: number
   readonly options?: RunOptions
 }
-const regressions = (JSON.parse(readFileSync('test/regressions/seeds.json', 'utf8')) as Regression[]).filter(
-  ({ workload }) => isLong || !isCluster(workload)
-)
+const regressions: Regression[] = isLong ? JSON.parse(readFileSync('test/regressions/seeds.json', 'utf8')) : []
 const modules = {
   store: new URL('../../../lib/simulation/node/store-seed.js', import.meta.url).href,
   cluster: new URL('../../../lib/simulation/node/cluster-seed.js', import.meta.url).href

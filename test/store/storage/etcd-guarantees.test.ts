@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { ensurePki } from '../../../lib/cluster/pki/pki.js'
+import { unlessLong } from '../../long.js'
 import { findProgram } from './etcd-programs.js'
 import { linesOf, must, put, write } from './harness.js'
 import { hostStorage } from './host-storage.js'
@@ -115,7 +116,7 @@ t.test('a user needs to read and write the prefix, and nothing else', options, a
   t.match(factsOf(reader).problem, /denies write access to the keys under \/readable\/: .*Grant readwrite/)
 })
 
-t.test('an etcd without a leader is waited for', options, async t => {
+t.test('an etcd without a leader is waited for', { ...options, skip: unlessLong || options.skip }, async t => {
   const etcd = await etcdOf(t, 2)
   await etcd.whole()
   const [own, other] = etcd.urls as [string, string]
