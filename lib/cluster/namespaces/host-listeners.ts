@@ -5,6 +5,7 @@ import * as dgram from 'node:dgram'
 import { once } from 'node:events'
 import * as net from 'node:net'
 import type { HostListenRequest } from '../../io/network/index.js'
+import { joinSockets, resetSocket } from '../../io/network/index.js'
 import type { SocketAddress } from '../../io/sockets/index.js'
 import type { InnerSockets } from './inner-sockets.js'
 
@@ -62,7 +63,7 @@ export class HostListeners {
     const server = net.createServer({ allowHalfOpen: true, noDelay: true }, client => {
       if (target === undefined) return void client.destroy()
       client.on('error', () => undefined)
-      this.#sockets.stream(target, inner => (inner === undefined ? reset(client) : join(client, inner)))
+      this.#sockets.stream(target, inner => (inner === undefined ? resetSocket(client) : joinSockets(client, inner)))
     })
     server.maxConnections = connectionsMax
     await once(server.listen({ host: address, port, exclusive: true, backlog }), 'listening')
@@ -143,23 +144,4 @@ class Session {
     this.#socket?.close()
     this.#ended()
   }
-}
-
-export function join(one: net.Socket, other: net.Socket): void {
-  for (const [from, to] of [
-    [one, other],
-    [other, one]
-  ] as const) {
-    from.allowHalfOpen = true
-    from.on('error', () => undefined)
-    if (from.destroyed) reset(to)
-    from.on('close', () => void ((from.readableEnded && from.writableFinished) || reset(to)))
-    from.pipe(to)
-  }
-}
-
-/** libuv refuses to reset a socket that it is shutting down, and Node then never closes it. */
-function reset(socket: net.Socket): void {
-  if (socket.destroyed || socket.writableEnded) socket.destroy()
-  else socket.resetAndDestroy()
 }

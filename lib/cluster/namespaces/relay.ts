@@ -4,8 +4,8 @@
 import { execFile } from 'node:child_process'
 import { timingSafeEqual } from 'node:crypto'
 import * as net from 'node:net'
-import { type RelayReply, type RelayRequest, readLine } from '../../io/network/index.js'
-import { HostListeners, join } from './host-listeners.js'
+import { joinSockets, type RelayReply, type RelayRequest, readLine } from '../../io/network/index.js'
+import { HostListeners } from './host-listeners.js'
 import type { InnerSockets } from './inner-sockets.js'
 
 /** Dials and listeners together. */
@@ -74,7 +74,7 @@ const dial = (socket: net.Socket, { host, port }: { readonly host: string; reado
     other.on('connect', () => {
       other.setTimeout(0).off('error', reject)
       socket.off('end', giveUp).off('close', giveUp)
-      join(reply(socket, { value: null }), other)
+      joinSockets(reply(socket, { value: null }), other)
       resolve()
     })
   })

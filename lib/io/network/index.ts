@@ -17,6 +17,7 @@ export {
   useRelay
 } from './host-relay.js'
 export { encoded, fieldsOf } from './http-fields.js'
+export { joinSockets, joinStreams, resetSocket } from './join.js'
 export { acceptedBy, closed, Listeners, opened, resetLimits } from './listening.js'
 export {
   connectTimeoutMs,

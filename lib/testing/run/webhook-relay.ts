@@ -6,6 +6,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as tls from 'node:tls'
+import { joinSockets } from '../../io/network/index.js'
 
 /** A process that may serve webhooks. */
 export interface Backend {
@@ -64,7 +65,7 @@ export class WebhookRelay {
       const running = live.filter(backend => backend.state() === 'running')
       for (const backend of running) {
         const socket = await this.#reach(backend)
-        if (socket !== undefined) return joinSockets(caller, socket)
+        if (socket !== undefined) return joinSockets(caller.setNoDelay().unref(), socket.setNoDelay().unref())
       }
       if (isNoted || waitedMs < noteAfterMs) continue
       isNoted = true
@@ -100,17 +101,5 @@ export class WebhookRelay {
       secured.destroy()
       throw error
     }
-  }
-}
-
-/** Pipes each socket into the other until both have ended or one fails. */
-function joinSockets(one: Socket, other: Socket): void {
-  for (const [from, to] of [
-    [one, other],
-    [other, one]
-  ] as const) {
-    from.setNoDelay().unref().pipe(to)
-    from.on('error', () => to.destroy()).once('close', () => to.destroySoon())
-    if (from.destroyed) to.destroy()
   }
 }

@@ -6,7 +6,15 @@
 // Guarantee: after `close` nothing of it listens, and the table names nothing of it.
 
 import * as net from 'node:net'
-import { type ClaimedPort, claimProgramPort, hasOwnNetwork, isPortFree, loopback, type Network } from '../../../io/network/index.js'
+import {
+  type ClaimedPort,
+  claimProgramPort,
+  hasOwnNetwork,
+  isPortFree,
+  joinSockets,
+  loopback,
+  type Network
+} from '../../../io/network/index.js'
 import { openTcp, Pipe } from '../../../io/sockets/node/index.js'
 import type { ContainerConfig, MovedPort } from '../../../kubernetes/kubelet/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
@@ -112,12 +120,6 @@ export class ProgramNetwork {
   }
 
   #relay(socket: net.Socket, port: number): void {
-    const upstream = net.connect({ host: loopback, port, allowHalfOpen: true, noDelay: true })
-    const reset = (): void => {
-      if (!socket.destroyed) socket.resetAndDestroy()
-      upstream.destroy()
-    }
-    for (const end of [socket, upstream]) end.on('error', reset)
-    socket.setNoDelay(true).pipe(upstream).pipe(socket)
+    joinSockets(socket.setNoDelay(true), net.connect({ host: loopback, port, noDelay: true }))
   }
 }

@@ -4,7 +4,7 @@
 // on; when one side breaks, the other is broken too, with a reset.
 
 import type * as net from 'node:net'
-import { connectTimeoutMs, type Network } from '../../network/index.js'
+import { connectTimeoutMs, type Network, resetSocket } from '../../network/index.js'
 import type { Destination, SocketAddress } from '../index.js'
 
 export class Pipe {
@@ -46,8 +46,8 @@ export class Pipe {
   break(): void {
     if (this.#over) return
     this.#over = true
-    reset(this.#socket)
-    if (this.#upstream !== undefined) reset(this.#upstream)
+    resetSocket(this.#socket)
+    if (this.#upstream !== undefined) resetSocket(this.#upstream)
     this.#ended(this, this.endpoint === undefined)
   }
 
@@ -67,9 +67,4 @@ export class Pipe {
     this.#over = true
     this.#ended(this, this.endpoint === undefined)
   }
-}
-
-function reset(socket: net.Socket): void {
-  if (socket.connecting) socket.destroy()
-  else socket.resetAndDestroy()
 }

@@ -3,6 +3,7 @@
 
 import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
+import { joinStreams } from '../../../network/index.js'
 import { onceDrained } from '../exchange.js'
 import { SpdySession, type SpdyStream } from './spdy.js'
 import { decoded, isBase64 } from './web-socket-conversation.js'
@@ -52,7 +53,7 @@ export function forwardStreams(wire: Duplex, { pod, dial }: Forwarding): void {
   const connect = async (data: SpdyStream, error: SpdyStream, port: number): Promise<void> => {
     error.resume()
     try {
-      join(data, await dial(port))
+      joinStreams<Duplex>(data, await dial(port))
       data.on('close', () => error.end())
     } catch (why) {
       error.end(failure(pod, port, why))
@@ -60,19 +61,6 @@ export function forwardStreams(wire: Duplex, { pod, dial }: Forwarding): void {
     }
   }
   void session
-}
-
-/** Both ways, with half-closes; when one side breaks, so does the other. */
-export function join(one: Duplex, other: Duplex): void {
-  one.pipe(other)
-  other.pipe(one)
-  for (const [from, to] of [
-    [one, other],
-    [other, one]
-  ] as const) {
-    from.on('error', () => to.destroy())
-    from.on('close', () => (from.readableEnded && from.writableFinished ? undefined : to.destroy()))
-  }
 }
 
 export async function forwardChannels(socket: WebSocket, { pod, ports, dial }: Forwarding): Promise<void> {

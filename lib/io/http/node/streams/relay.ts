@@ -10,6 +10,7 @@ import {
   encoded,
   faultOf,
   fieldsOf,
+  joinStreams,
   type Network,
   noFinalStatus,
   socketError,
@@ -18,7 +19,6 @@ import {
 import { endToEnd } from '../../../sockets/index.js'
 import type { HttpRelay, HttpRelayed } from '../../index.js'
 import type { Exchange } from '../exchange.js'
-import { join } from './forwarding.js'
 import { translationOf } from './translation.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
 
@@ -72,7 +72,7 @@ export function relay(
     }
     answered({ status: 101 })
     if (head.length > 0) socket.unshift(head)
-    if (translation === undefined) join(upgrade.take(response.rawHeaders), socket)
+    if (translation === undefined) joinStreams(upgrade.take(response.rawHeaders), socket)
     else translation.carry(socket)
     exchange.answered = false // Its owner hears when it is over, as of any other that is relayed.
   })

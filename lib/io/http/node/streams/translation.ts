@@ -4,10 +4,10 @@
 // Guarantee: the client is upgraded only after the kubelet was, so it gets the kubelet's refusal. A command whose end was not heard is no success.
 
 import type { Duplex } from 'node:stream'
+import { joinStreams } from '../../../network/index.js'
 import type { SentHeaders } from '../../../sockets/index.js'
 import { conclusionOf, type HttpRelay, type WantedStreams } from '../../index.js'
 import type { Conversation } from './conversation.js'
-import { join } from './forwarding.js'
 import { SpdySession, type SpdyStream } from './spdy.js'
 import { wantedTypes } from './spdy-conversation.js'
 import type { UpgradeExchange } from './upgrade-exchange.js'
@@ -52,7 +52,7 @@ async function tunnel({ request }: UpgradeExchange, client: Duplex, kubelet: Dup
   const { createWebSocketStream } = await import('ws') // First: what a client says at once would find nobody.
   const stream = createWebSocketStream(await webSocket(request, client, [tunnelProtocol]))
   if (kubelet.destroyed) stream.destroy()
-  else join(stream, kubelet)
+  else joinStreams(stream, kubelet)
 }
 
 async function command({ request }: UpgradeExchange, connection: Duplex, kubelet: Duplex, wanted: WantedStreams): Promise<void> {

@@ -1,0 +1,24 @@
+// Joins two streams in both directions. Backpressure and half-closes are passed on, and when one side breaks, the other is aborted.
+
+import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+
+export function joinStreams<S extends Duplex>(one: S, other: S, abort: (stream: S) => unknown = stream => stream.destroy()): void {
+  for (const from of [one, other]) {
+    const to = from === one ? other : one
+    from.on('error', () => abort(to)).on('close', () => (from.readableEnded && from.writableFinished) || abort(to))
+    from.pipe(to)
+    if (from.destroyed) abort(to)
+  }
+}
+
+export function joinSockets(one: Socket, other: Socket): void {
+  one.allowHalfOpen = other.allowHalfOpen = true
+  joinStreams(one, other, resetSocket)
+}
+
+/** libuv does not reset a socket that it is shutting down, and Node then never closes it. */
+export function resetSocket(socket: Socket): void {
+  if (socket.destroyed || socket.connecting || socket.writableEnded) socket.destroy()
+  else socket.resetAndDestroy()
+}
