@@ -80,7 +80,7 @@ const realForms: Record<string, Folder> = {
   ...nodePort('trace'),
   ...nodePort('sockets', 'network'),
   ...nodePort('dns', 'network sockets sockets/node'),
-  ...nodePort('http', 'network sockets', ['ws'], 'parts body-queue idle-gc exchange upgrade-offer http2 streams'),
+  ...nodePort('http', 'network sockets namespace/node', ['ws'], 'parts body-queue idle-gc exchange upgrade-offer http2 streams'),
   ...nodePort('grpc', 'network'),
   'lib/io/grpc/client': { imports: [...base, 'lib/io/grpc'], node: true },
   ...nodePort('grpc-client', 'grpc grpc/client network'),
@@ -262,7 +262,13 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/proof/search': { imports: [...base, ...of('proof', 'check workloads')], types: of('runtime', 'sim threads'), node: true },
   'lib/proof/chaos-run': {
-    imports: [...base, ...api, ...of('kubernetes', 'health client'), 'lib/faults', ...of('proof', 'junit probe check workloads experiment')],
+    imports: [
+      ...base,
+      ...api,
+      ...of('kubernetes', 'health client'),
+      'lib/faults',
+      ...of('proof', 'junit probe check workloads experiment')
+    ],
     types: ['lib/runtime/trace'],
     node: true
   },
@@ -424,7 +430,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       ...base,
       'lib/runtime/threads',
-      ...of('io', 'control/node network process/node'),
+      ...of('io', 'control/node network process/node namespace/node'),
       'lib/kubernetes/exec',
       'lib/kubernetes/object',
       'lib/kubernetes/yaml',

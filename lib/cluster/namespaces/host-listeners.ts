@@ -4,10 +4,10 @@
 import * as dgram from 'node:dgram'
 import { once } from 'node:events'
 import * as net from 'node:net'
+import type { SocketSource } from '../../io/namespace/node/index.js'
 import type { HostListenRequest } from '../../io/network/index.js'
 import { joinSockets, resetSocket } from '../../io/network/index.js'
 import type { SocketAddress } from '../../io/sockets/index.js'
-import type { InnerSockets } from './inner-sockets.js'
 
 interface Opened {
   readonly place: SocketAddress
@@ -22,11 +22,11 @@ const sessionIdleMs = 30_000 // As nf_conntrack_udp_timeout.
 const waitingMax = 16 // Datagrams of a session that has no socket yet.
 
 export class HostListeners {
-  readonly #sockets: InnerSockets
+  readonly #sockets: SocketSource
   readonly #byTarget = new Map<string, Opened>()
   #sessions = 0
 
-  constructor(sockets: InnerSockets) {
+  constructor(sockets: SocketSource) {
     this.#sockets = sockets
   }
 
@@ -63,7 +63,8 @@ export class HostListeners {
     const server = net.createServer({ allowHalfOpen: true, noDelay: true }, client => {
       if (target === undefined) return void client.destroy()
       client.on('error', () => undefined)
-      this.#sockets.stream(target, inner => (inner === undefined ? resetSocket(client) : joinSockets(client, inner)))
+      const requested = this.#sockets.request({ ...target, transport: 'TCP' }).catch(() => undefined)
+      void requested.then(inner => (inner === undefined ? resetSocket(client) : joinSockets(client, inner)))
     })
     server.maxConnections = connectionsMax
     await once(server.listen({ host: address, port, exclusive: true, backlog }), 'listening')
@@ -89,7 +90,8 @@ export class HostListeners {
         const session = new Session(answer => socket.send(answer, client.port, client.address), ended)
         sessions.set(key, session)
         this.#sessions++
-        this.#sockets.datagrams(target, inner => session.connect(inner, target))
+        const requested = this.#sockets.request<dgram.Socket>({ ...target, transport: 'UDP' }).catch(() => undefined)
+        void requested.then(inner => session.connect(inner, target))
       }
       sessions.get(key)?.send(bytes)
     })

@@ -3,11 +3,10 @@
 import type { ChildProcess } from 'node:child_process'
 import type { Server } from 'node:net'
 import { delegationPrefix } from '../../containers/runc/cgroups/index.js'
-import { findTool, unshare } from '../../io/namespace/node/index.js'
+import { findTool, SocketSource, unshare } from '../../io/namespace/node/index.js'
 import { launchEnv, launchOptions } from '../../runtime/threads/index.js'
 import { openGateway, resolverScript } from './gateway.js'
 import type { InnerMessage } from './inner.js'
-import { InnerSockets } from './inner-sockets.js'
 import { innerMark } from './mark.js'
 import { serveRelay } from './relay.js'
 import { checkRequirements } from './requirements.js'
@@ -59,13 +58,11 @@ export async function startInner(args: readonly string[], warn: (text: string) =
 }
 
 function hear(child: ChildProcess): Promise<string> {
-  const sockets = new InnerSockets(child)
-  child.on('error', () => undefined) // It has ended, and cannot be told.
+  const sockets = new SocketSource(child)
   return new Promise(ready =>
     child.on('message', (message: InnerMessage, handle: unknown) => {
       if (message.type === 'relay') serveRelay(handle as Server, message.token, sockets)
-      else if (message.type === 'socket') sockets.arrived(message.id, handle)
-      else ready(message.kubeconfig)
+      else if (message.type === 'ready') ready(message.kubeconfig)
     })
   )
 }

@@ -4,9 +4,9 @@
 import { execFile } from 'node:child_process'
 import { timingSafeEqual } from 'node:crypto'
 import * as net from 'node:net'
+import type { SocketSource } from '../../io/namespace/node/index.js'
 import { joinSockets, type RelayReply, type RelayRequest, readLine } from '../../io/network/index.js'
 import { HostListeners } from './host-listeners.js'
-import type { InnerSockets } from './inner-sockets.js'
 
 /** Dials and listeners together. */
 const requestsMax = 32_768
@@ -16,7 +16,7 @@ const runTimeoutMs = 60_000
 const outputBytesMax = 32_768
 const runnable = /^docker-credential-[\w.-]+$/
 
-export function serveRelay(server: net.Server, token: string, sockets: InnerSockets): void {
+export function serveRelay(server: net.Server, token: string, sockets: SocketSource): void {
   const listeners = new HostListeners(sockets)
   server.maxConnections = requestsMax
   server.on('error', () => undefined)

@@ -6,6 +6,7 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { closeSync, lstatSync, mkdirSync, openSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
 import { connect, type Server, type Socket } from 'node:net'
 import { join } from 'node:path'
+import { SocketSource } from '../../io/namespace/node/index.js'
 import { executable } from '../../io/process/node/index.js'
 import { webhookFolder } from './webhook-relay.js'
 
@@ -100,11 +101,11 @@ function isolatingWords(): Promise<readonly string[] | undefined> {
 
 export const canIsolate = async (): Promise<boolean> => (await isolatingWords()) !== undefined
 
-/** Runs in the new network, and passes sockets to this process: a listener on the API's port, and the ones that `connector` requests. */
+/** Runs in the new network, and passes sockets to this process: a listener on the API's port, and the ones that `connect` requests. */
 const insideScript = `
   const server = net.createServer().listen(port, '127.0.0.1', () => process.send(0, server, () => server.close()))
   process.on('message', ({ id, port }) => {
-    const socket = net.connect(port, '127.0.0.1', () => process.send(id, socket)).on('error', () => process.send(id))
+    const socket = net.connect(port, '127.0.0.1', () => process.send({ id }, socket)).on('error', () => process.send({ id }))
   })`
 
 /**
@@ -140,7 +141,8 @@ export async function ownNetwork(apiPort: number, isCalled: boolean): Promise<Ne
     const names = words.includes('--map-root-user') ? ['net', 'user'] : ['net']
     for (const name of names) held.push(openSync(`/proc/${inside.pid}/ns/${name}`, 'r'))
     const entering = names.map((name, at) => `--${name}=/proc/${process.pid}/fd/${held[at]}`)
-    const connectInside = connector(inside)
+    const sockets = new SocketSource(inside)
+    const connectInside = (port: number) => sockets.request({ port }).catch(() => undefined)
     if (!isCalled) inside.kill('SIGKILL')
     for (const child of [inside, outside]) for (const part of [child, child.channel]) part?.unref()
     return { words: [tool('nsenter'), '--preserve-credentials', ...entering], pids: [outside.pid as number], connect: connectInside, close }
@@ -163,20 +165,3 @@ const firstMessage = (child: ChildProcess): Promise<unknown> =>
     child.once('message', (_, socket) => resolve(socket)).on('error', reject)
     child.once('exit', () => reject(new Error('isolate: a network helper process exited immediately')))
   })
-
-function connector(inside: ChildProcess): Network['connect'] {
-  const waiting = new Map<number, (socket: Socket | undefined) => void>()
-  let last = 0
-  const answer = (id: number, socket?: Socket): void => {
-    waiting.get(id)?.(socket?.on('error', () => undefined))
-    waiting.delete(id)
-  }
-  inside.on('message', (id, socket) => answer(id as number, socket as Socket | undefined))
-  inside.once('exit', () => [...waiting.keys()].map(id => answer(id)))
-  return port =>
-    new Promise(resolve => {
-      const id = ++last
-      waiting.set(id, resolve)
-      inside.send({ id, port }, error => void (error && answer(id)))
-    })
-}

@@ -2,5 +2,6 @@
 
 export { type IdMapping, idMapping, subordinateRange } from './id-mapping.js'
 export { restrictionText } from './restrictions.js'
+export { SocketSource } from './socket-source.js'
 export { findTool, withSystemPath } from './tools.js'
 export { runInUserNamespace, unshare } from './user-namespace.js'
