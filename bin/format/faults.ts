@@ -2,7 +2,7 @@
 
 import { type FaultList, type FaultRecord, hitsInWords, namesOf, type PartInfo, type Topology } from '../../lib/faults/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
-import { folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
+import { firstLines, folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
 
 const labelWidth = 13
 const shownMax = 40 // Limits the machines and pods shown; `-o json` lists all.
@@ -20,8 +20,7 @@ export function renderFaults({ faults, ended }: FaultList, topology: Topology, n
   ].join('\n')
 }
 
-const some = (words: readonly string[]): readonly string[] =>
-  words.length <= shownMax ? words : [...words.slice(0, shownMax), `and ${words.length - shownMax} more (-o json)`]
+const some = (words: readonly string[]): readonly string[] => firstLines(words, shownMax, ' (-o json)')
 
 function targetLines({
   machines,

@@ -1,17 +1,15 @@
 // Helpers that build the messages of faults.
 
-import { formatDuration } from '../runtime/std/index.js'
+import { firstLines, firstNames, formatDuration } from '../runtime/std/index.js'
 import type { FaultBase } from './fault.js'
 import type { Aimed, Hit } from './kind.js'
 
 const someMax = 12
 
 /** Lists only the first few names, which is enough to show the pattern. */
-export const namesOf = (names: readonly string[]): string =>
-  names.length <= someMax ? names.join(', ') : `${names.slice(0, someMax).join(', ')} and ${names.length - someMax} more`
+export const namesOf = (names: readonly string[]): string => firstNames(names, someMax)
 
-export const linesOf = (lines: readonly string[]): string =>
-  [...lines.slice(0, someMax), ...(lines.length > someMax ? [`and ${lines.length - someMax} more`] : [])].join('\n')
+export const linesOf = (lines: readonly string[]): string => firstLines(lines, someMax).join('\n')
 
 export const sidesOf = ({ sides: [one, other] }: Hit): readonly [string, string] => [
   namesOf(one),

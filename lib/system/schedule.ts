@@ -4,7 +4,7 @@
 // Guarantee: shortening a run or removing faults leaves the remaining faults unchanged, so shrinking only removes things.
 
 import { type Fault, type FaultName, kindNamed, kindOf, powerLossName, readFaultNames } from '../faults/index.js'
-import { integerBelow, type Random, seededRandom } from '../runtime/std/index.js'
+import { integerBelow, pick, type Random, seededRandom } from '../runtime/std/index.js'
 import type { System } from './door/index.js'
 import type { LoadedSystem, SystemMachine } from './loaded-system.js'
 
@@ -104,5 +104,3 @@ function faultOf(random: Random, action: FaultName, machines: readonly SystemMac
   const isOfActor = takes !== 'machine' && options.power !== true && machine.children.length > 1 && random() < 0.5
   return isOfActor ? { ...fault, targets: [pick(random, machine.children).address] } : fault
 }
-
-const pick = <Value>(random: Random, of: readonly Value[]): Value => of[integerBelow(random, of.length)] as Value

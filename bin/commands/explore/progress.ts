@@ -1,7 +1,6 @@
 // Prints the progress of `kabuki explore` on stderr: one status line, with findings and notices above it as they arrive.
 
-import { counted } from '../../../lib/proof/explore/index.js'
-import { folded, formatDuration, printableLine } from '../../../lib/runtime/std/index.js'
+import { counted, folded, formatDuration, printableLine } from '../../../lib/runtime/std/index.js'
 import type { Progress as Event } from '../../../lib/testing/explore/index.js'
 import { writeError } from '../../output.js'
 import { Progress } from '../../progress.js'

@@ -2,6 +2,7 @@
 //
 // Unless the removal is forced, pods are only evicted, and the Node is deleted only after its kubelet reports that they have stopped.
 
+import { firstNames } from '../../runtime/std/index.js'
 import { answered, askApi } from '../api.js'
 import type { ClusterActors } from '../cluster-info.js'
 import { deletePods, noSuchNode } from './nodes.js'
@@ -58,7 +59,8 @@ export async function drainNode(cluster: ClusterActors, { name, force, isLast }:
   }
   let pods = await listPods()
   const lost = force ? [] : pods.filter(pod => controllerOf(pod) === undefined && !isEnding(pod)).map(keyOf)
-  if (lost.length > 0) throw new Error(`${failed}: no controller would replace ${some(lost)}. Delete or move such pods, or add --force`)
+  if (lost.length > 0)
+    throw new Error(`${failed}: no controller would replace ${firstNames(lost, namedMax)}. Delete or move such pods, or add --force`)
   if (node.spec.unschedulable !== true) {
     answered(await askApi(cluster, 'PATCH', path, { spec: { unschedulable: true } }), failed)
     pods = await listPods() // One may have come meanwhile.
@@ -94,6 +96,3 @@ const isEnding = ({ metadata, status }: Pod): boolean =>
   metadata.deletionTimestamp !== undefined || status?.phase === 'Succeeded' || status?.phase === 'Failed'
 
 const keyOf = ({ metadata }: Pod): string => `${metadata.namespace}/${metadata.name}`
-
-const some = (names: readonly string[]): string =>
-  `${names.slice(0, namedMax).join(', ')}${names.length > namedMax ? ` and ${names.length - namedMax} more` : ''}`

@@ -1,6 +1,7 @@
 // Resolves a name to a machine, thread or actor on threads, together with everything that currently belongs to it.
 
 import { machineOf } from '../../runtime/actor/index.js'
+import { firstNames } from '../../runtime/std/index.js'
 import type { Part, Runtime } from '../../runtime/threads/index.js'
 import type { Placed } from '../index.js'
 
@@ -137,5 +138,4 @@ function grouped(parts: readonly Part[], keyOf: (part: Part) => string): Map<str
 }
 
 /** Lists only the first few names, which is enough to show the pattern. */
-const someOf = (names: readonly string[]): string =>
-  names.length <= someMax ? names.join(', ') : `${names.slice(0, someMax).join(', ')} and ${names.length - someMax} more`
+const someOf = (names: readonly string[]): string => firstNames(names, someMax)

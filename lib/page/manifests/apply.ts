@@ -6,6 +6,7 @@
 import { type ApiClient, isNotFound, type Resource } from '../../kubernetes/client/index.js'
 import { isManifest, objectsIn, readDocuments } from '../../kubernetes/yaml/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
+import { firstNames } from '../../runtime/std/index.js'
 
 /** What came of it, as a sentence to whoever asked for it. */
 export interface Answer {
@@ -52,7 +53,7 @@ export function* removeObject(api: ApiClient, object: Reference): Flow<Answer> {
 export const nameOf = ({ kind, metadata }: Reference): string => `${kind} ${metadata.name}`
 
 function listed(names: readonly string[]): string {
-  const shown = names.length > 4 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ')
+  const shown = firstNames(names, names.length > 4 ? 3 : 4)
   return `${shown} ${names.length === 1 ? 'was' : 'were'} applied`
 }
 

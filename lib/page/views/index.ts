@@ -33,7 +33,7 @@ export { saying, type Topic, topicOf, topics } from './messages/message-words.js
 export { makerOf } from './messages/revisions.js'
 export { type Step, stepsOf } from './messages/steps.js'
 export { type Answered, waitsOf } from './messages/waits.js'
-export { actorIn, brief, byNumber, counted, duration, isOutside, listed, machineOf, momentText, spoken } from './naming.js'
+export { actorIn, brief, byNumber, duration, isOutside, listed, machineOf, momentText, spoken } from './naming.js'
 export { type Container, containersOf, refusalIn, shellEndIn } from './objects/containers.js'
 export { differences } from './objects/differences.js'
 export { type LogLine, LogLines, logLinesMax } from './objects/log-lines.js'

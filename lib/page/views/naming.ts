@@ -62,9 +62,6 @@ export function listed(names: readonly string[]): string {
   return shown.length === 0 ? last : `${shown.join(', ')} and ${last}`
 }
 
-/** `1 pod`, `3 pods`. */
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
-
 const numbered = /^(.*?)(\d*)$/
 
 /** `worker-2` stands before `worker-10`. */

@@ -1,11 +1,11 @@
 // The model of the machine list at one moment: each machine's components, leaders, faults and pods.
 
 import { healthOf } from '../../kubernetes/health/index.js'
-import { addTo } from '../../runtime/std/index.js'
+import { addTo, counted } from '../../runtime/std/index.js'
 import type { ActorRecord, TracedObject } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { hasLeft, type Leading, leadersAt } from './leaders.js'
-import { actorIn, byNumber, counted, isOutside, listed, machineOf } from './naming.js'
+import { actorIn, byNumber, isOutside, listed, machineOf } from './naming.js'
 import { isNodeReady } from './story/happenings.js'
 import { factsInWords, isOwn } from './story/own-actors.js'
 

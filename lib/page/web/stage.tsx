@@ -1,7 +1,8 @@
 // The machine list: each machine with its components and pods at the displayed time. A click selects one.
 
 import type { ComponentChildren } from 'preact'
-import { counted, type Machine, type Part, type Pod, podsInWords, spoken, stageAt } from '../views/index.js'
+import { counted } from '../../runtime/std/index.js'
+import { type Machine, type Part, type Pod, podsInWords, spoken, stageAt } from '../views/index.js'
 import { useCalm } from './calm.js'
 import { Crowd, crowdMin, remarkable } from './crowd.js'
 import type { Play } from './play.js'

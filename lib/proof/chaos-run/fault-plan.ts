@@ -6,7 +6,7 @@
 
 import { catalogue, type Fault, type FaultKind, type FaultName, formatFault, kindOf, optionsOf } from '../../faults/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
-import { getOwn, integerBelow, type Random, seededRandom } from '../../runtime/std/index.js'
+import { getOwn, integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
 
 export interface LiveFault {
   /** Since the plan began. */
@@ -184,8 +184,6 @@ function drawTargets(random: Random, on: Variant['on'], machines: readonly strin
   const others = machines.filter(name => name !== machine)
   return on === 'pair' && others.length > 0 ? [machine, pick(random, others)] : [machine]
 }
-
-const pick = <V>(random: Random, of: readonly V[]): V => of[integerBelow(random, of.length)] as V
 
 const between = (random: Random, { min, max }: { readonly min: number; readonly max: number }): number =>
   Math.round(min + (max - min) * random())

@@ -1,6 +1,7 @@
 // Merges alarms into findings, grouped by what differs. A race raises alarms in unrelated plans, so a finding blames a fault only if the
 // alarm repeats with that fault and not without it.
 
+import { firstLines } from '../../runtime/std/index.js'
 import { type Alarm, alarmsOf, isRight } from './alarms.js'
 import { type OracleName, ranks, type Symptom } from './oracle.js'
 import type { Plan } from './plan.js'
@@ -170,7 +171,7 @@ function describe(
     oracle: alarm.oracle,
     title: alarm.title,
     step: alarm.step,
-    lines: all.length <= linesMax ? all : [...all.slice(0, linesMax - 1), `and ${all.length - linesMax + 1} more`],
+    lines: all.length <= linesMax ? all : firstLines(all, linesMax - 1),
     ...(harm !== undefined && { harm }),
     ...(restart &&
       alarm.symptoms.some(({ mayHeal }) => mayHeal) &&

@@ -2,8 +2,8 @@
 //
 // Ids, paths and commands are never wrapped, so they can be pasted. User-supplied text never starts a line.
 
-import { folded, formatDuration, listed, printable, printableLine } from '../../runtime/std/index.js'
-import { counted, hasFired, type Refusal, type Report, type ReportedFinding, type ReportedPlan } from './report.js'
+import { counted, folded, formatDuration, listed, printable, printableLine } from '../../runtime/std/index.js'
+import { hasFired, type Refusal, type Report, type ReportedFinding, type ReportedPlan } from './report.js'
 
 const width = 80
 const labelWidth = 11

@@ -2,6 +2,7 @@
 //
 // The result is `passed` only if a fault fired, no alarm or plan is undecided, and enough plans ran before the time limit.
 
+import { counted } from '../../runtime/std/index.js'
 import type { Finding, Repeats } from './findings.js'
 import type { Plan } from './plan.js'
 import type { RightsReport } from './rights.js'
@@ -99,8 +100,6 @@ export interface Reporting {
 const enoughPlans = 50
 
 export const hasFired = ({ outcome }: ReportedPlan): boolean => outcome !== 'not-fired' && outcome !== 'not-played'
-
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 /** For an exploration that did not begin. */
 export const refusedReport = (error: Refusal, tookMs: number): Report => ({

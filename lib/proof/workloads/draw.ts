@@ -2,7 +2,6 @@
 
 import { integerBelow, type Random } from '../../runtime/std/index.js'
 
-export const pick = <V>(random: Random, of: readonly V[]): V => of[integerBelow(random, of.length)] as V
 export const between = (random: Random, low: number, high: number): number => low + integerBelow(random, high - low + 1)
 export const sometimes = (random: Random, share: number, value: number): number => (random() < share ? value : 0)
 

@@ -29,13 +29,13 @@ export {
   scopeOf,
   splitHostPort
 } from './ip.js'
-export { counted, fitted, folded, listed } from './lines.js'
+export { counted, firstLines, firstNames, fitted, folded, listed } from './lines.js'
 export { addTo, firstPlace } from './lists.js'
 export { getOwn, setOwn } from './own-keys.js'
 export { isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHead } from './packed.js'
 export { formatPem, type Pem, readPem } from './pem.js'
 export { printable, printableLine } from './printable.js'
-export { forkSeed, integerBelow, type Random, seededRandom } from './random.js'
+export { forkSeed, integerBelow, pick, type Random, seededRandom } from './random.js'
 export { encodingOf, savedText, textIn } from './saved-text.js'
 export { newSha256, sha256 } from './sha256.js'
 export { endOfJsonString, escapeForYaml, percentDecoded, percentEncoded } from './texts.js'

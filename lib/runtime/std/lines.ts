@@ -32,3 +32,11 @@ export function listed(heading: string, words: readonly string[], width: number)
 
 /** `1 fault`, `2 faults` */
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+
+/** The first `max` lines, and then a line such as `and 3 more`, followed by `hint`. */
+export const firstLines = (lines: readonly string[], max: number, hint = ''): readonly string[] =>
+  lines.length <= max ? lines : [...lines.slice(0, max), `and ${lines.length - max} more${hint}`]
+
+/** `a, b, c and 3 more` */
+export const firstNames = (names: readonly string[], max: number): string =>
+  `${names.slice(0, max).join(', ')}${names.length > max ? ` and ${names.length - max} more` : ''}`

@@ -36,3 +36,5 @@ export const integerBelow = (random: Random, limit: number): number => Math.floo
 
 /** A 32-bit seed for a generator of its own, so that two consumers never share a sequence. */
 export const forkSeed = (random: Random): number => Math.floor(random() * 4294967296)
+
+export const pick = <V>(random: Random, choices: readonly V[]): V => choices[integerBelow(random, choices.length)] as V

@@ -4,7 +4,6 @@ import t from 'tap'
 import { Chronicle } from '../../../lib/page/chronicle/index.js'
 import {
   acquaint,
-  counted,
   currentAt,
   duration,
   isRemarkable,
@@ -20,6 +19,7 @@ import {
   windowWith
 } from '../../../lib/page/views/index.js'
 import { cutsSentence } from '../../../lib/page/views/story/cuts.js'
+import { counted } from '../../../lib/runtime/std/index.js'
 
 const actor = (atUs, address, facts = {}, more = {}) => {
   const kind = address.split('/')[1]

@@ -1,7 +1,7 @@
 // Turns objects into the rows of a tree, with unhealthy objects first. Only expanded rows are computed.
 
 import { containerHealth, type Health, type Item, type Level, troubleOf } from '../../../kubernetes/health/index.js'
-import { counted } from '../naming.js'
+import { counted } from '../../../runtime/std/index.js'
 import { nameOf, type Objects, type Part } from './objects.js'
 
 export type Grouping = 'workloads' | 'services' | 'nodes' | 'kinds'

@@ -5,9 +5,8 @@
 
 import { type Item, isWorkload, itemOf, itemsOf } from '../../../kubernetes/health/index.js'
 import { matchesLabels, selectorOfMap } from '../../../kubernetes/object/index.js'
-import { addTo } from '../../../runtime/std/index.js'
+import { addTo, counted } from '../../../runtime/std/index.js'
 import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
-import { counted } from '../naming.js'
 
 export interface Part {
   readonly item: Item

@@ -5,10 +5,10 @@
 import type { Pod } from '../../../kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
 import { defaultSchedulerName, type Explanation, eventHandlers, explain, podInfo, Scheduler } from '../../../kubernetes/scheduler/index.js'
-import { getOwn } from '../../../runtime/std/index.js'
+import { counted, getOwn } from '../../../runtime/std/index.js'
 import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'
-import { counted, listed } from '../naming.js'
+import { listed } from '../naming.js'
 
 export interface PluginRow {
   readonly name: string

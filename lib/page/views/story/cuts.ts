@@ -1,6 +1,7 @@
 // Describes a change in the network as a sentence about which machines can reach each other.
 
-import { counted, listed } from '../naming.js'
+import { counted } from '../../../runtime/std/index.js'
+import { listed } from '../naming.js'
 
 /** What changed from one set of cut ways (`from>to`) to the next; empty: nothing that one would tell. */
 export function cutsSentence(before: readonly string[], now: readonly string[], machines: readonly string[]): string {

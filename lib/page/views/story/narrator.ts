@@ -1,8 +1,9 @@
 // Turns notable changes into sentences. It tracks the context that they need: the leaders, the failures and what is still unhealthy.
 
+import { counted } from '../../../runtime/std/index.js'
 import type { ActionRecord, NoteRecord } from '../../../runtime/trace/index.js'
 import { hasLeft } from '../leaders.js'
-import { counted, duration, listed, machineOf, spoken } from '../naming.js'
+import { duration, listed, machineOf, spoken } from '../naming.js'
 import { cutsSentence, partsOf } from './cuts.js'
 import type { ActorHappening, Happening } from './happenings.js'
 import { type Lapse, lapse, type Sentence, Sentences } from './sentences.js'

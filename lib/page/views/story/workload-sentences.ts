@@ -1,6 +1,7 @@
 // Writes the sentences about workloads: Deployments and similar objects, their pods, and standalone pods.
 
-import { counted, listed } from '../naming.js'
+import { counted } from '../../../runtime/std/index.js'
+import { listed } from '../naming.js'
 import type { PodHappening, WorkloadHappening } from './happenings.js'
 import type { Fate } from './narrator.js'
 import { type Lapse, lapse, type Sentences } from './sentences.js'

@@ -2,7 +2,8 @@
 
 import { useSignal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
-import { counted, type LogLine } from '../../views/index.js'
+import { counted } from '../../../runtime/std/index.js'
+import type { LogLine } from '../../views/index.js'
 import { LogFollower } from './log-follower.js'
 import type { ConsoleProps } from './pane.js'
 

@@ -1,7 +1,8 @@
 // The `auth` workload grants and revokes permissions while clients use them, changes passwords, deletes and re-adds users, and turns auth
 // off and on. Members also restore all of this from snapshots.
 
-import { between, pick, sometimes } from '../draw.js'
+import { pick } from '../../../runtime/std/index.js'
+import { between, sometimes } from '../draw.js'
 import { onlyAside } from '../store/side-run.js'
 import { storeWorkload } from '../store/workload.js'
 

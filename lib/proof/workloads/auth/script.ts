@@ -2,8 +2,9 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Random } from '../../../runtime/std/index.js'
+import { pick } from '../../../runtime/std/index.js'
 import type { StoreAccess, StoreAuthChange, StoreAuthQuery, StoreOp, StorePermission } from '../../../store/storage/index.js'
-import { between, pick } from '../draw.js'
+import { between } from '../draw.js'
 import type { Running } from '../store/client.js'
 import { type AuthLog, keysOfPrefix, prefixes, rangeOfPrefix, rootUser } from './log.js'
 import type { AuthSession } from './session.js'

@@ -2,9 +2,9 @@
 
 import { ask, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import type { Random } from '../../../runtime/std/index.js'
+import { pick } from '../../../runtime/std/index.js'
 import type { StoreAuthAnswer, StoreAuthChange, StoreAuthQuery, StoreCaller, StoreRange, StoreTxn } from '../../../store/storage/index.js'
 import { type AuthCaller, hasWritten } from '../../check/index.js'
-import { pick } from '../draw.js'
 import type { Member, Recorder } from '../recorder.js'
 import { type AuthLog, type AuthMember, needsOf } from './log.js'
 

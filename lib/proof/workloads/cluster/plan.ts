@@ -1,8 +1,8 @@
 // Derives the plan of a whole-cluster run from its seed: the cluster's size, the clients' requests and the faults.
 
 import type { Trouble } from '../../../runtime/sim/index.js'
-import { type Random, seededRandom } from '../../../runtime/std/index.js'
-import { allowed, between, pick } from '../draw.js'
+import { pick, type Random, seededRandom } from '../../../runtime/std/index.js'
+import { allowed, between } from '../draw.js'
 import type { RunOptions } from '../run.js'
 import { strand } from '../store/plan.js'
 import type { ChaosShape } from './cast.js'

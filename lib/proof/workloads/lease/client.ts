@@ -4,8 +4,9 @@
 import { ask, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import type { World } from '../../../runtime/sim/index.js'
 import type { Random } from '../../../runtime/std/index.js'
+import { pick } from '../../../runtime/std/index.js'
 import type { LeaseOperation } from '../../check/index.js'
-import { between, pick } from '../draw.js'
+import { between } from '../draw.js'
 import type { Member } from '../recorder.js'
 import type { Running } from '../store/client.js'
 

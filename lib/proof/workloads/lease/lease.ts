@@ -1,6 +1,7 @@
 // The `lease` workload grants, renews, revokes and queries leases with keys, on members whose clocks may be wrong.
 
-import { between, pick, sometimes } from '../draw.js'
+import { pick } from '../../../runtime/std/index.js'
+import { between, sometimes } from '../draw.js'
 import { onlyAside } from '../store/side-run.js'
 import { storeWorkload } from '../store/workload.js'
 

@@ -1,9 +1,8 @@
 // A client that sends the store random requests one at a time, and switches to another member when one fails.
 
 import { ask, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
-import { integerBelow, type Random } from '../../../runtime/std/index.js'
+import { integerBelow, pick, type Random } from '../../../runtime/std/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp, StoreRange, StoreTxn, StoreTxnAnswer } from '../../../store/storage/index.js'
-import { pick } from '../draw.js'
 import type { Member, Recorder } from '../recorder.js'
 import type { StoreMix, StorePlan } from './plan.js'
 

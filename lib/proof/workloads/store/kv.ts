@@ -1,6 +1,7 @@
 // The `kv` workload uses single keys like most clients: puts, deletes, all kinds of ranges, compactions and a few watches.
 
-import { between, pick, sometimes } from '../draw.js'
+import { pick } from '../../../runtime/std/index.js'
+import { between, sometimes } from '../draw.js'
 import { storeWorkload } from './workload.js'
 
 export const kv = storeWorkload({

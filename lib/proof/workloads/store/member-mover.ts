@@ -7,8 +7,9 @@
 import { ask, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
 import type { LogRecord } from '../../../runtime/sim/index.js'
 import type { Random } from '../../../runtime/std/index.js'
+import { pick } from '../../../runtime/std/index.js'
 import type { StoreMemberProtocol } from '../../../store/member/index.js'
-import { between, pick } from '../draw.js'
+import { between } from '../draw.js'
 import { listOf, Removals } from './removals.js'
 
 type Member = Ref<StoreMemberProtocol>

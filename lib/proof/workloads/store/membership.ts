@@ -1,7 +1,8 @@
 // The `membership` workload reads and writes like `kv`, while members are added as learners, promoted, removed and replaced several at a
 // time, and leadership is transferred.
 
-import { between, pick, sometimes } from '../draw.js'
+import { pick } from '../../../runtime/std/index.js'
+import { between, sometimes } from '../draw.js'
 import { storeWorkload } from './workload.js'
 
 export const membership = storeWorkload({

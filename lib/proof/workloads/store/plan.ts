@@ -3,9 +3,9 @@
 // everything never lets any one of them go far.
 
 import { diskDefaults, isDamage, type Trouble, troubles } from '../../../runtime/sim/index.js'
-import { forkSeed, integerBelow, type Random, seededRandom } from '../../../runtime/std/index.js'
+import { forkSeed, integerBelow, pick, type Random, seededRandom } from '../../../runtime/std/index.js'
 import type { AuthDemand } from '../auth/script.js'
-import { allowed, between, pick } from '../draw.js'
+import { allowed, between } from '../draw.js'
 import type { LeaseDemand } from '../lease/client.js'
 import type { RunOptions } from '../run.js'
 

@@ -1,6 +1,7 @@
 // The `txn` workload runs multi-key transactions and compare-and-swap, with many clients on few keys so that they conflict.
 
-import { between, pick, sometimes } from '../draw.js'
+import { pick } from '../../../runtime/std/index.js'
+import { between, sometimes } from '../draw.js'
 import { storeWorkload } from './workload.js'
 
 export const txn = storeWorkload({

@@ -1,6 +1,7 @@
 // The `watch` workload has few writers and many watchers: narrow, wide, slow, roaming, resuming, and behind compactions.
 
-import { between, pick, sometimes } from '../draw.js'
+import { pick } from '../../../runtime/std/index.js'
+import { between, sometimes } from '../draw.js'
 import { storeWorkload } from './workload.js'
 
 export const watch = storeWorkload({

@@ -2,7 +2,7 @@
 
 import { type Flow, open, sleep } from '../../../runtime/actor/index.js'
 import type { Random } from '../../../runtime/std/index.js'
-import { pick } from '../draw.js'
+import { pick } from '../../../runtime/std/index.js'
 import type { Member, Recorder } from '../recorder.js'
 import { keyEnd, keyPrefix, type Running } from './client.js'
 import type { WatcherMix } from './plan.js'

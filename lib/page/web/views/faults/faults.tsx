@@ -2,7 +2,8 @@
 
 import { useState } from 'preact/hooks'
 import { catalogue, type FaultKind, type FaultRecord, hitsInWords, namesOf } from '../../../../faults/index.js'
-import { counted, duration, isOutside, machineOf } from '../../../views/index.js'
+import { counted } from '../../../../runtime/std/index.js'
+import { duration, isOutside, machineOf } from '../../../views/index.js'
 import { Form } from '../../fault-form.js'
 import type { Play } from '../../play.js'
 import type { FaultsNow } from '../../source.js'

@@ -2,7 +2,8 @@
 
 import { useSignal } from '@preact/signals'
 import { useMemo } from 'preact/hooks'
-import { type Chain, chainOf, counted, duration, type Topic, topics } from '../../../views/index.js'
+import { counted } from '../../../../runtime/std/index.js'
+import { type Chain, chainOf, duration, type Topic, topics } from '../../../views/index.js'
 import { useCalm } from '../../calm.js'
 import type { Play } from '../../play.js'
 import type { View } from '../view.js'

@@ -1,6 +1,7 @@
 // Lists the elections vote by vote: the candidate, each member's response with its reason, and the outcome.
 
-import { type Ballot, type Campaign, campaignsIn, counted, duration, memberName, type Round } from '../../../views/index.js'
+import { counted } from '../../../../runtime/std/index.js'
+import { type Ballot, type Campaign, campaignsIn, duration, memberName, type Round } from '../../../views/index.js'
 import { useCalm } from '../../calm.js'
 import { moment } from '../../clock.js'
 import type { Play } from '../../play.js'

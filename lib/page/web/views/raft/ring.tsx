@@ -1,8 +1,9 @@
 // Draws the store members in a circle, with their election timers and the messages in flight between them.
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { counted } from '../../../../runtime/std/index.js'
 import type { Action } from '../../../actions/index.js'
-import { counted, type RingMember, type RingMessage, type Ring as RingModel } from '../../../views/index.js'
+import type { RingMember, RingMessage, Ring as RingModel } from '../../../views/index.js'
 import { between, type Point, type Seats, type Size, seatsIn, spread, wayBetween } from './places.js'
 
 interface RingProps {

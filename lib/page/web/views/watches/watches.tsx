@@ -1,7 +1,8 @@
 // The Watches view: lists the watchers of each resource, starting with those that are behind.
 
 import { useSignal } from '@preact/signals'
-import { counted, duration, isStuck, isUnserved, type Watched, type Watcher, watchesAt } from '../../../views/index.js'
+import { counted } from '../../../../runtime/std/index.js'
+import { duration, isStuck, isUnserved, type Watched, type Watcher, watchesAt } from '../../../views/index.js'
 import { useCalm } from '../../calm.js'
 import { moment } from '../../clock.js'
 import type { Play } from '../../play.js'
