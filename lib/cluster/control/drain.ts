@@ -2,6 +2,9 @@
 //
 // Unless the removal is forced, pods are only evicted, and the Node is deleted only after its kubelet reports that they have stopped.
 
+import { evictionOf, isDrained } from '../../kubernetes/client/index.js'
+import type { Pod } from '../../kubernetes/kinds/index.js'
+import { controllerOf } from '../../kubernetes/object/index.js'
 import { firstNames } from '../../runtime/std/index.js'
 import { answered, askApi } from '../api.js'
 import type { ClusterActors } from '../cluster-info.js'
@@ -29,18 +32,6 @@ interface Node {
   readonly status: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] }
 }
 
-interface Pod {
-  readonly metadata: {
-    readonly name: string
-    readonly namespace: string
-    readonly uid: string
-    readonly deletionTimestamp?: string
-    readonly annotations?: Readonly<Record<string, string>>
-    readonly ownerReferences?: readonly { readonly kind: string; readonly controller?: boolean }[]
-  }
-  readonly status?: { readonly phase?: string }
-}
-
 interface Refused {
   readonly details: { readonly causes?: readonly { readonly message: string }[] }
 }
@@ -55,7 +46,7 @@ export async function drainNode(cluster: ClusterActors, { name, force, isLast }:
   if (node.spec === undefined) throw noSuchNode(name)
   const listPods = async (): Promise<Pod[]> => {
     const listed = await askApi<{ items: Pod[] }>(cluster, 'GET', `/api/v1/pods?fieldSelector=spec.nodeName%3D${name}`)
-    return (answered(listed, failed).items ?? []).filter(hasToGo)
+    return (answered(listed, failed).items ?? []).filter(isDrained)
   }
   let pods = await listPods()
   const lost = force ? [] : pods.filter(pod => controllerOf(pod) === undefined && !isEnding(pod)).map(keyOf)
@@ -78,19 +69,13 @@ export async function drainNode(cluster: ClusterActors, { name, force, isLast }:
   return { left: [], evicted, ...(node.spec.podCIDR !== undefined && { podCidr: node.spec.podCIDR }) }
 }
 
-/** Answers why not. */
-async function evict(cluster: ClusterActors, { metadata: { namespace, name, uid } }: Pod): Promise<string | undefined> {
-  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name }, deleteOptions: { preconditions: { uid } } }
-  const { status, body } = await askApi<Refused>(cluster, 'POST', `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, eviction)
+/** Returns the reason if the eviction is rejected. */
+async function evict(cluster: ClusterActors, pod: Pod): Promise<string | undefined> {
+  const eviction = evictionOf(pod)
+  const { status, body } = await askApi<Refused>(cluster, 'POST', eviction.path, eviction.body)
   if (status === 404 || (status >= 200 && status < 300)) return undefined
   return body.details?.causes?.[0]?.message ?? body.message ?? `the API answers ${status}`
 }
-
-const controllerOf = ({ metadata }: Pod) => metadata.ownerReferences?.find(({ controller }) => controller === true)
-
-/** As for `kubectl drain`: those of DaemonSets and static pods would come back at once. */
-const hasToGo = (pod: Pod): boolean =>
-  controllerOf(pod)?.kind !== 'DaemonSet' && pod.metadata.annotations?.['kubernetes.io/config.mirror'] === undefined
 
 const isEnding = ({ metadata, status }: Pod): boolean =>
   metadata.deletionTimestamp !== undefined || status?.phase === 'Succeeded' || status?.phase === 'Failed'

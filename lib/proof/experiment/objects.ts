@@ -1,7 +1,7 @@
 // The API client of an experiment. It accepts the same resource names as kubectl.
 
-import { type ApiError, queryText, type Resource, type Result, resourcePath } from '../../kubernetes/client/index.js'
-import { type ApiObject, controllerOf, isBeingDeleted } from '../../kubernetes/object/index.js'
+import { type ApiError, evictionOf, isDrained, queryText, type Resource, type Result, resourcePath } from '../../kubernetes/client/index.js'
+import { type ApiObject, isBeingDeleted } from '../../kubernetes/object/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
 import type { ObjectName } from './condition.js'
 import { type ApiCall, answerOf, type ExperimentHost, Obstacle, sleep, type Task } from './host.js'
@@ -115,14 +115,11 @@ export class Objects {
   *evictFrom(node: string): Task<string | undefined> {
     const list = yield* this.#read<{ items: readonly ApiObject[] }>(`/api/v1/pods${queryText({ fieldSelector: `spec.nodeName=${node}` })}`)
     if (!list.ok) return whyOf(list.error)
-    const pods = list.value.items.filter(pod => !['DaemonSet', 'Node'].includes(controllerOf(pod)?.kind ?? ''))
+    const pods = list.value.items.filter(isDrained)
     let why = pods[0] && `${pods[0].metadata.name} is still terminating`
-    for (const { metadata } of pods.filter(pod => !isBeingDeleted(pod))) {
-      const { namespace, name } = metadata
-      const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } }
-      const path = `/api/v1/namespaces/${namespace}/pods/${name}/eviction`
-      const answer = yield* answerOf(this.#host.request({ method: 'POST', path, body }, readTimeoutMs))
-      if (!answer.ok) why = `${name}: ${whyOf(answer.error)}`
+    for (const pod of pods.filter(pod => !isBeingDeleted(pod))) {
+      const answer = yield* answerOf(this.#host.request({ method: 'POST', ...evictionOf(pod) }, readTimeoutMs))
+      if (!answer.ok) why = `${pod.metadata.name}: ${whyOf(answer.error)}`
     }
     return why
   }
