@@ -193,7 +193,11 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/program': { imports: ports, types: ['lib/kubernetes/kubelet'] },
-  'lib/containers/program/node': { imports: [...realPorts, 'lib/containers/program'], types: ['lib/kubernetes/kubelet'], node: true },
+  'lib/containers/program/node': {
+    imports: [...realPorts, ...of('containers', 'program directories')],
+    types: ['lib/kubernetes/kubelet'],
+    node: true
+  },
   'lib/containers/module': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/directories': { imports: ['lib/runtime/std', 'lib/runtime/threads'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/filesystem': {

@@ -1,5 +1,6 @@
 // directories: directories that real containers write to, and the way to work in them while those containers run. Linux only.
 
+export { switchDataLink } from './data-link.js'
 export { depthMax, Handle, type Resolved, type ResolveOptions, resolve, unless } from './handle.js'
 export { LastingDirectory, type VolumeFolders, volumeFolders, volumePaths } from './lasting-directory.js'
 export { giveToGroup, measureDirectory, removeDirectory, setAccess } from './walks.js'

@@ -1,21 +1,14 @@
-// AtomicWriter: the files of a ConfigMap, Secret, downward API or projected volume, as upstream lays them out (pkg/volume/util/atomic_writer.go).
-//
-//   ..2026_01_02_15_04_05.123456789/key     one directory for each content
-//   ..data -> ..2026_01_02_15_04_05.123456789
-//   key -> ..data/key
-//
-// Guarantee: `..data` is replaced by one rename, so a reader sees the old files or the new ones, and inotify tells what it tells upstream.
-// Containers have these directories read-only and may not mount, so plain paths are safe here.
+// Writes a ConfigMap, Secret, downward API or projected volume for real containers, with upstream's owners and modes.
+// Containers mount these directories read-only and cannot mount anything, so plain paths are safe here.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import { unless } from '../../directories/index.js'
+import { switchDataLink } from '../../directories/index.js'
 
 export type Content = Pick<VolumeFiles, 'files' | 'modes' | 'owners' | 'group' | 'rootMode'>
 
-const dataLink = '..data'
 const groupReads = 0o440
 const groupEnters = 0o2550
 
@@ -32,16 +25,7 @@ export function writeAtomically(directory: string, content: Content): void {
     fs.rmSync(isNew ? directory : at(fresh), { recursive: true, force: true })
     throw error
   }
-  fs.symlinkSync(fresh, at('..data_tmp'))
-  fs.renameSync(at('..data_tmp'), at(dataLink))
-  const shown = new Set(fs.readdirSync(at(fresh)))
-  for (const name of shown) unless(['EEXIST'], () => fs.symlinkSync(`${dataLink}/${name}`, at(name)))
-  for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
-    const { name } = entry
-    // What is no link is the mount point of another volume.
-    const isOld = name.startsWith('..') ? name !== dataLink && name !== fresh : entry.isSymbolicLink() && !shown.has(name)
-    if (isOld) fs.rmSync(at(name), { recursive: true })
-  }
+  switchDataLink(directory, fresh)
 }
 
 function fill(top: string, { files, modes = {}, owners = {}, group }: Content): void {
