@@ -73,7 +73,7 @@ t.test('bad input is a report without a verdict, which names the place', async t
     [{ steps: at('unnamed.yaml') }, /has no metadata\.name/],
     [{ steps: at('number.yaml') }, /put it in quotes/],
     [{ steps: at('many.yaml') }, /51 steps; at most 50/],
-    [{ steps: at('patched') }, /has namespace.*kubectl kustomize/],
+    [{ steps: at('patched') }, /sets namespace.*kubectl kustomize/],
     [{ steps: at('scripted') }, /to use a module, pass its file/],
     [{ steps: [] }, /nothing to apply/],
     [{ steps: [{ name: 'a', do() {} }] }, /^step 1 must be/],

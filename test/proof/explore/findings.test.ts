@@ -197,7 +197,7 @@ t.test('no value of a Secret is in a finding, wherever it was copied to', async 
   const trials = [replayed('wrong', 'kill:1'), { first: played('wrong', 'kill:2', { exits }), replays: [], controls: [] }]
   const findings = fold(referenceWith(), trials).map(({ run: _, ...finding }) => finding)
   t.strictSame(findings[0]?.lines, [
-    'ConfigMap default/web .data.url: db://<secret>, not db://<secret>',
+    'ConfigMap default/web .data.url: db://<secret>, expected db://<secret>',
     'Secret default/second has the wrong .data.password'
   ])
   t.equal(findings[1]?.lines[0], 'panic: <secret> is not <secret>')
