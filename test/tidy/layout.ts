@@ -192,6 +192,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/directories': { imports: ['lib/runtime/std', 'lib/runtime/threads'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/program': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/program/node': {
     imports: [...realPorts, ...of('containers', 'program directories')],
@@ -199,7 +200,6 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
   'lib/containers/module': { imports: ports, types: ['lib/kubernetes/kubelet'] },
-  'lib/containers/directories': { imports: ['lib/runtime/std', 'lib/runtime/threads'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/filesystem': {
     imports: [...base, 'lib/runtime/threads', ...of('containers', 'shell directories')],
     types: ['lib/kubernetes/kubelet'],
@@ -295,7 +295,7 @@ export const layout: Readonly<Record<string, Folder>> = {
 
   'lib/page/chronicle': { imports: [...of('runtime', 'std trace'), 'lib/store/storage'] },
   'lib/page/actions': { imports: ['lib/faults', 'lib/kubernetes/names'] },
-  'lib/page/manifests': { imports: ['lib/runtime/actor', ...of('kubernetes', 'object client yaml'), 'lib/page/actions'] },
+  'lib/page/manifests': { imports: [...base, ...of('kubernetes', 'object client yaml'), 'lib/page/actions'] },
   'lib/page/stream': { imports: ['lib/runtime/std', 'lib/runtime/trace'] },
   'lib/page/live': {
     imports: [
@@ -414,19 +414,25 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...realPorts,
       'lib/runtime/protobuf',
       ...of('store', 'wal member etcd-storage'),
-      ...of('kubernetes', 'gates names health network network/ingress-router/node'),
+      ...of('kubernetes', 'gates names object health network network/ingress-router/node'),
       ...of('containers', 'registry program pod-network/node runc/node shell/node program/node module/node'),
       'lib/faults',
       'lib/faults/threads',
       ...of('proof', 'probe experiment chaos-run'),
       'lib/plan'
     ],
-    types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'lib/system/door', 'actors'],
+    types: [
+      'lib/runtime/trace',
+      'lib/store/storage',
+      ...of('kubernetes', 'kinds client apiserver kubelet proxy'),
+      'lib/system/door',
+      'actors'
+    ],
     parts:
       'command-line modules claim addresses free-port data-dir added-controllers added-images stored-cluster ground pki cluster-options members start api faults control objects backup'.split(
         ' '
       ),
-    partsShareTypes: true, // What answers on the control socket is handed the `Cluster`.
+    partsShareTypes: true, // The handlers of the control socket name the types that they need.
     packages: ['nanoid'],
     node: true
   },

@@ -2,9 +2,8 @@
 //
 // Unless the removal is forced, pods are only evicted, and the Node is deleted only after its kubelet reports that they have stopped.
 
-import { evictionOf, isDrained } from '../../kubernetes/client/index.js'
 import type { Pod } from '../../kubernetes/kinds/index.js'
-import { controllerOf } from '../../kubernetes/object/index.js'
+import { controllerOf, evictionOf, isDrained } from '../../kubernetes/object/index.js'
 import { firstNames } from '../../runtime/std/index.js'
 import { answered, askApi } from '../api.js'
 import type { ClusterActors } from '../cluster-info.js'

@@ -1,7 +1,7 @@
 // The API client of an experiment. It accepts the same resource names as kubectl.
 
-import { type ApiError, evictionOf, isDrained, queryText, type Resource, type Result, resourcePath } from '../../kubernetes/client/index.js'
-import { type ApiObject, isBeingDeleted } from '../../kubernetes/object/index.js'
+import { type ApiError, queryText, type Resource, type Result, resourcePath } from '../../kubernetes/client/index.js'
+import { type ApiObject, evictionOf, isBeingDeleted, isDrained } from '../../kubernetes/object/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
 import type { ObjectName } from './condition.js'
 import { type ApiCall, answerOf, type ExperimentHost, Obstacle, sleep, type Task } from './host.js'

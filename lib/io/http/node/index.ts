@@ -1,4 +1,3 @@
 // http/node: what other proxies of HTTP share with the real http port (port.ts): upgrades, and joining two connections.
 
-export { join } from './streams/forwarding.js'
 export { offeringRequest, responseOn, switchProtocols } from './upgrade-offer.js'

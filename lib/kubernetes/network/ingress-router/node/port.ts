@@ -6,13 +6,14 @@ import * as https from 'node:https'
 import type * as net from 'node:net'
 import type { Duplex } from 'node:stream'
 import { createSecureContext, type SecureContext } from 'node:tls'
-import { join, offeringRequest, responseOn, switchProtocols } from '../../../../io/http/node/index.js'
+import { offeringRequest, responseOn, switchProtocols } from '../../../../io/http/node/index.js'
 import {
   bind,
   connectionOf,
   encoded,
   faultOf,
   fieldsOf,
+  joinStreams,
   Network,
   noFinalStatus,
   refusalOf,
@@ -227,7 +228,7 @@ class Router {
       response.detachSocket(socket as net.Socket)
       switchProtocols(socket, [...answer.rawHeaders, ...Object.entries(encoded(added)).flat(2)])
       if (head.length > 0) upstream.unshift(head)
-      join(socket, upstream.setTimeout(0))
+      joinStreams(socket, upstream.setTimeout(0))
     })
     onward.on('timeout', () => fail(504, `${backend}: no answer in time`))
     onward.on('error', ({ message }) => fail(502, `${backend}: ${message}`))

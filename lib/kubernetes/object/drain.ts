@@ -1,6 +1,7 @@
 // Decides which pods a drain evicts, as `kubectl drain` does, and builds the request that evicts one.
 
-import { type ApiObject, controllerOf } from '../object/index.js'
+import type { ApiObject } from './api-object.js'
+import { controllerOf } from './owner-references.js'
 
 /** The pods of DaemonSets and static pods would come back at once. */
 export const isDrained = (pod: ApiObject): boolean =>
