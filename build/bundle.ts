@@ -1,6 +1,6 @@
 // bundle: the few files that threads load. A worker thread that reads many small modules starts several times slower.
 
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
@@ -27,6 +27,9 @@ const threadBundles: Readonly<Record<string, readonly string[]>> = {
   ...sharedBundles
 }
 
+/** For debugging: every bundle is then a plain module with a source map, and has no V8 cache. */
+const hasSourceMaps = process.argv.includes('--source-maps')
+
 const common = {
   bundle: true,
   platform: 'node',
@@ -34,8 +37,9 @@ const common = {
   plugins: [besideTheBundles] as [typeof besideTheBundles],
   metafile: true,
   absWorkingDir: checkout,
-  minifySyntax: true,
-  minifyWhitespace: true,
+  sourcemap: hasSourceMaps,
+  minifySyntax: !hasSourceMaps,
+  minifyWhitespace: !hasSourceMaps,
   legalComments: 'none',
   logLevel: 'warning'
 } as const satisfies BuildOptions
@@ -89,7 +93,8 @@ export async function bundle(): Promise<void> {
       const text = readFileSync(`${checkout}${file}`, 'utf8')
       if (text !== inAscii(text)) writeFileSync(`${checkout}${file}`, inAscii(text))
     }
-    makeCommand(`${outdir}/kabuki.js`)
+    if (hasSourceMaps) chmodSync(`${outdir}/kabuki.js`, 0o755)
+    else makeCommand(`${outdir}/kabuki.js`)
     return metafile
   })
   const compiled = [
@@ -112,8 +117,9 @@ export async function bundle(): Promise<void> {
   ]
   const doors = [library('lib/index.js', 'index', outdir), library('lib/system/door/index.js', 'actors', outdir)]
   const metafiles = await Promise.all([main, ...doors, ...compiled, bundleLibraries(outdir, checkout, requireBanner), buildPage()])
-  containerThread(outdir)
   writeLicenses(metafiles.flat(), checkout, `${outdir}/LICENSES.txt`)
+  if (hasSourceMaps) return writeFileSync(`${outdir}/thread-container.cjs`, "require('./thread-containers.cjs')\n")
+  containerThread(outdir)
   await warmCaches(outdir)
 }
 
@@ -150,13 +156,14 @@ async function compile({ name, file, contents, actors }: Program, outdir: string
     ...common,
     stdin: { contents, resolveDir: root },
     plugins: [...common.plugins, await apart(actors)],
-    write: false,
-    outfile: `${outdir}/code-${name}.js`,
+    write: hasSourceMaps,
+    outfile: hasSourceMaps ? `${outdir}/${file}` : `${outdir}/code-${name}.js`,
     format: 'cjs',
     define: { 'import.meta.url': '__moduleUrl' },
     banner: { js: urlBanner }
   })
-  const text = inAscii(built.outputFiles[0]?.text ?? '').replace(/\bimport\(/g, '__import(')
+  if (hasSourceMaps) return built.metafile
+  const text = inAscii(built.outputFiles?.[0]?.text ?? '').replace(/\bimport\(/g, '__import(')
   const code = `(function (exports, require, module, __filename, __dirname, __import) {${text}\n})`
   writeFileSync(`${outdir}/code-${name}.js`, code)
   writeFileSync(`${outdir}/${coldCacheName(name)}`, new Script(code, { filename: `code-${name}.js` }).createCachedData())

@@ -10,7 +10,7 @@ export function removeStale(checkout: string): void {
     const made = join(checkout, 'dist', folder)
     if (!existsSync(made)) continue
     for (const path of readdirSync(made, { recursive: true, encoding: 'utf8' })) {
-      const source = /^(.*)\.(js|d\.ts)$/.exec(path)?.[1]
+      const source = /^(.*)\.(js|js\.map|d\.ts)$/.exec(path)?.[1]
       if (source === undefined || ['ts', 'tsx'].some(type => existsSync(join(checkout, folder, `${source}.${type}`)))) continue
       rmSync(join(made, path))
     }
