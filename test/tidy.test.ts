@@ -20,6 +20,8 @@ import {
   kebabNames,
   matchesCanFail,
   noBannedWords,
+  noCycles,
+  noOfComments,
   packagesWhereAllowed,
   partsGoDown,
   ratchet,
@@ -172,6 +174,18 @@ const rules: readonly Rule[] = [
     check: matchesCanFail,
     bad: [['test/page/views.test.ts', "t.match(say('', 1), { told: [{ reason: '' }] }, 'nothing')"]],
     good: ['test/page/views.test.ts', "t.match(say(''), { reason: /^$/, of: [`${a}`, `${b} is`] }, '')\nt.equal(say('a'), '')"]
+  },
+  {
+    name: 'no comment begins with "Of"',
+    check: noOfComments,
+    bad: ['// Of a port.', 'x /** Of a port. */'].map(text => ['lib/a.ts', text]),
+    good: ['lib/a.ts', "// Offers a port.\nconst a = '// Of'"]
+  },
+  {
+    name: 'lib/cluster has no import cycle',
+    check: sources => noCycles(sources, 'lib/cluster/'),
+    bad: [['lib/cluster/a.ts', "import type { A } from './a.js'"]],
+    good: ['lib/cluster/a.ts', "import type { B } from './b.js'"]
   },
   {
     name: 'files are at most 400 lines',

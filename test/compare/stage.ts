@@ -133,7 +133,7 @@ export function kindCalled(plural: string): Kind {
   return kind
 }
 
-/** Of all namespaces, if none is given. */
+/** Without a namespace, it covers all of them. */
 export function collectionOf({ group, version, namespaced, plural }: Kind, namespace?: string): string {
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
   return `${root}${namespaced && namespace !== undefined ? `/namespaces/${namespace}` : ''}/${plural}`

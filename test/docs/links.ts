@@ -61,7 +61,7 @@ export function deadPaths(texts: readonly Text[], tops: readonly string[], exist
   const paths = new RegExp(`(?<![\\w./-])(?:dist/)?((?:${tops.join('|')})/[\\w./*<-]*[\\w*<])`, 'g')
   return texts.flatMap(({ path, text }) =>
     [...text.matchAll(paths)].flatMap(([named, source = '']) => {
-      const fixed = source.replace(/[^/]*[*<].*/, '') // Of a pattern only the folder can be looked for.
+      const fixed = source.replace(/[^/]*[*<].*/, '') // For a pattern, only its folder is checked.
       return exists(fixed.replace(/\.js$/, '.ts')) ? [] : [`${path} names ${named}, which is not there`]
     })
   )

@@ -10,7 +10,7 @@ import { command, runNode, TestCluster, until } from './cluster.js'
 const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 200)
 const seed = Number(process.env.KABUKI_CHAOS_SEED ?? 1)
 const roundSeconds = 60
-/** Of a round beside its chaos: what is healed may take that long to become what was asked for, and threads are slow to begin. */
+/** The time that a round needs besides its chaos, to start and to recover. */
 const roundExtraMs = 180_000
 const timeoutMs = seconds * 1000 + Math.ceil(seconds / roundSeconds) * roundExtraMs
 

@@ -290,7 +290,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
   })
 
   await t.test('the clock is advanced: what is due happens, nodes stay Ready', async t => {
-    const tolerations = [{ key: 'test', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 60 }] // Of which a slow machine may need some.
+    const tolerations = [{ key: 'test', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 60 }] // A slow machine may use up some of them.
     const overrides = JSON.stringify({ spec: { nodeName: 'worker-1', tolerations } })
     await two.kubectlOk('run', 'patient', '--image=pause', `--overrides=${overrides}`)
     await two.kubectlOk('run', 'calm', '--image=pause', '--overrides={"spec":{"nodeName":"worker-2"}}')
@@ -316,7 +316,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     for (const node of ['worker-1', 'worker-2', 'worker-3']) t.ok(await ready(two, node), `${node} after ${days} days`)
   })
 
-  let scaledMs = 0 // Of real time, at most.
+  let scaledMs = 0 // An upper bound, in real time.
   await t.test('the clock is scaled', async t => {
     scaledMs = performance.now()
     await two.kabukiOk('clock', 'scale', '20')

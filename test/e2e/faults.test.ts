@@ -224,7 +224,7 @@ t.test('members that were added, and one of two apiservers', { skip, timeout }, 
   await cluster.chaos.resume()
   await ask(cluster, 'members', { action: 'add', address: 'control-2/store', isLearner: true })
   await until('it votes', () => ask(cluster, 'members', { action: 'promote', address: 'control-2/store' }).catch(() => false))
-  // Of two members each is needed.
+  // With two members, a majority needs both.
   await strikeAll(t, cluster, [
     ['control-2', writes, linked],
     ['control-2/store', writes, powered]

@@ -12,7 +12,7 @@ export interface Folder {
   readonly packages?: readonly string[]
   /** Compiled for Node: may import `node:*`, wait for promises, and read the clock. All other folders are pure. */
   readonly node?: true
-  /** Of a large folder: its subfolders and files from the bottom up. Each imports only those before it. Files not named stand last. */
+  /** A large folder's subfolders and files, from the bottom up. Each imports only those before it. Files not named stand last. */
   readonly parts?: readonly string[]
   /** Its parts may name each other's types in any direction. */
   readonly partsShareTypes?: true

@@ -329,3 +329,22 @@ export function shortFunctions(sources: readonly Source[], max = functionLinesMa
   }
   return ratchet('function', max, lines, list)
 }
+
+export function noOfComments(sources: readonly Source[]): string[] {
+  return sources.flatMap(({ path, tokens }) =>
+    tokens
+      .filter(({ kind, text }) => kind === 'comment' && /^\/[/*]+[\s*]*Of /.test(text))
+      .map(({ line }) => `${path}:${line} has a comment that begins with "Of": say what the thing is, or delete the comment`)
+  )
+}
+
+/** Counts imports of types too: with a cycle, no file in it can be understood alone. */
+export function noCycles(sources: readonly Source[], folder: string): string[] {
+  const own = sources.filter(({ path }) => path.startsWith(folder))
+  const targets = new Map(own.map(({ path, imports }) => [path, imports.map(({ from }) => `${resolve(path, from)}.ts`)]))
+  return own.flatMap(({ path }) => {
+    const reached = new Set(targets.get(path))
+    for (const file of reached) for (const next of targets.get(file) ?? []) reached.add(next)
+    return reached.has(path) ? [`${path} is in an import cycle: give the function an interface with only what it needs`] : []
+  })
+}

@@ -5,7 +5,7 @@
 
 export interface Token {
   readonly kind: 'word' | 'string' | 'number' | 'punctuation' | 'comment'
-  readonly text: string // Of a string: what is between the quotes. Of a comment: all of it.
+  readonly text: string // A string's text has no quotes; a comment's has its markers.
   readonly line: number
 }
 

@@ -103,7 +103,7 @@ const behind: Partial<ClusterRunPlan> = {
   troubleEveryMs: 150
 }
 
-/** Of leases: three members, and clients that nothing cuts off. */
+/** For leases: three members, and clients that are never cut off. */
 const three = {
   members: ['control-0/store', 'control-1/store', 'control-2/store'],
   stranded: 0,

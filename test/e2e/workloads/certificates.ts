@@ -8,7 +8,7 @@ const group = 'cert-manager.io'
 const apiVersion = `${group}/v1`
 const free = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 
-/** Of the real one's as much as is needed to keep an object. */
+/** Only as much of the real definition as is needed to store an object. */
 const kind = (kind: string, plural: string, scope = 'Namespaced') => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
