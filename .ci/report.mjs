@@ -45,5 +45,6 @@ for await (const line of createInterface({ input: tests.stdout })) {
 const allowed = [...missing].filter(reason => !isRequired(reason))
 if (allowed.length > 0) console.log(`\nSkipped for missing prerequisites:\n${allowed.map(reason => `- ${reason}`).join('\n')}`)
 for (const reason of missing) if (isRequired(reason)) failures.push([`a prerequisite is missing: ${reason}`])
-if (failures.length > 0) console.log(`\nWhat failed:\n\n${failures.map(lines => lines.slice(0, linesPerFailureMax).join('\n')).join('\n\n')}\n`)
+if (failures.length > 0)
+  console.log(`\nWhat failed:\n\n${failures.map(lines => lines.slice(0, linesPerFailureMax).join('\n')).join('\n\n')}\n`)
 process.exitCode = isFinished && failures.length === 0 ? 0 : 1

@@ -3,7 +3,7 @@ name: scheduled
 
 on:
   schedule:
-    - cron: '17 3 * * 1'
+    - cron: "17 3 * * 1"
   workflow_dispatch:
 
 permissions:
@@ -45,11 +45,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        minor: ['1.34', '1.35', '1.36', '1.37']
+        minor: ["1.34", "1.35", "1.36", "1.37"]
         check: [conformance]
         include:
-          - { minor: '1.34', check: compare }
-          - { minor: '1.37', check: compare }
+          - { minor: "1.34", check: compare }
+          - { minor: "1.37", check: compare }
     env:
       KABUKI_KUBERNETES_VERSION: ${{ matrix.minor }}
     steps:

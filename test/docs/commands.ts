@@ -59,14 +59,14 @@ export async function commandsPage(): Promise<string> {
 }
 
 /** The program runs as soon as it is imported, so this intercepts it just before it parses its arguments. */
-async function program(): Promise<Command> {
+export async function program(): Promise<Command> {
   const [{ parseAsync }, { argv }] = [Command.prototype, process]
   let caught: Command | undefined
   Command.prototype.parseAsync = async function () {
     caught = this
     return this
   }
-  process.argv = [...argv, 'chaos', 'run', 'node', 'member', 'sim', 'explore'] // These load their flags only when they are named.
+  process.argv = [...argv, 'chaos', 'run', 'node', 'member', 'image', 'controller', 'sim', 'explore'] // These load their flags only when they are named.
   await import('../../bin/kabuki.js')
   Command.prototype.parseAsync = parseAsync
   process.argv = argv

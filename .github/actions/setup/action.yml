@@ -4,10 +4,10 @@ description: Installs Node, the npm packages, and the system programs that the t
 inputs:
   node:
     description: The major version of Node.
-    default: '20'
+    default: "20"
   upstream:
     description: Also install etcd and the programs of Kubernetes 1.34 from conda-forge.
-    default: 'false'
+    default: "false"
 
 runs:
   using: composite

@@ -163,10 +163,7 @@ t.test('a failing seed has its files, and a search its record', async t => {
     files
   }
   const text = summary(got, [told])
-  t.match(
-    text,
-    /shrunk in 12 runs: 1 faults, 2 clients, 1 watchers, 100 operations, 1h\n {2}kabuki sim --workload kv --seed 7 --for 1s/
-  )
+  t.match(text, /shrunk in 12 runs: 1 faults, 2 clients, 1 watchers, 100 operations, 1h\n {2}kabuki sim --workload kv --seed 7 --for 1s/)
   t.match(text, /violated: all is well\n {4}it was not\nfaults \(numbered for --strikes\):\n {4}3: isolate at 2500 ms for 40 ms/)
   for (const file of files) t.match(text, `see ${file}`)
   const kept = path.join(directory, 'record.md')
