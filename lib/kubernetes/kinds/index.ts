@@ -58,7 +58,7 @@ export { type Node, type NodeSpec, type NodeStatus, nodeKind, type Taint } from 
 export { type PersistentVolume, persistentVolumeKind, type SecretReference } from './core/persistent-volume.js'
 export { classOf, type PersistentVolumeClaim } from './core/persistent-volume-claim.js'
 export { podKind } from './core/pod.js'
-export { bindPod, validateBinding, validateBoundAnnotations } from './core/pod-binding.js'
+export { validateBinding, validateBoundAnnotations } from './core/pod-binding.js'
 export { defaultTolerations } from './core/pod-defaults.js'
 export type * from './core/pod-spec.js'
 export type * from './core/pod-status.js'

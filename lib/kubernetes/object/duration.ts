@@ -22,18 +22,6 @@ export function humanDuration(ms: number): string {
   return `${years}y`
 }
 
-/** One figure only: `5m`, `3d` (ShortHumanDuration). */
-export function shortHumanDuration(ms: number): string {
-  const seconds = Math.trunc(ms / 1000)
-  if (seconds < -1) return '<invalid>'
-  if (seconds < 0) return '0s'
-  if (seconds < 60) return `${seconds}s`
-  const hours = Math.floor(seconds / 3600)
-  if (hours < 1) return `${Math.floor(seconds / 60)}m`
-  if (hours < 24) return `${hours}h`
-  return hours < 24 * 365 ? `${Math.floor(hours / 24)}d` : `${Math.floor(hours / 24 / 365)}y`
-}
-
 /** How long ago; `<unknown>` where there is no time. */
 export function age(timestamp: string | undefined, nowMs: number): string {
   const then = timestamp === undefined ? undefined : parseTime(timestamp)

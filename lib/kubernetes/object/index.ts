@@ -20,7 +20,7 @@ export { conversionText } from './conversion-text.js'
 export { isCustom } from './custom.js'
 export { deltaOf, excerptOf, withDelta } from './delta.js'
 export { evictionOf, isDrained } from './drain.js'
-export { age, humanDuration, shortHumanDuration } from './duration.js'
+export { age, humanDuration } from './duration.js'
 export { sameMap, sameQuantities, sameQuantity, semanticEqual, withSpellingOf } from './equality.js'
 export { readJson, writeJson } from './exact-json.js'
 export type { FieldError } from './field.js'
@@ -44,8 +44,7 @@ export {
   type Selector,
   selectorInGo,
   selectorOf,
-  selectorOfMap,
-  validateLabelSelector
+  selectorOfMap
 } from './labels.js'
 export {
   changesOf,

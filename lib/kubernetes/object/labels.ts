@@ -4,8 +4,8 @@
 // Faults are upstream's words (k8s.io/apimachinery/pkg/labels, apis/meta/v1/validation).
 
 import { getOwn } from '../../runtime/std/index.js'
-import type { LabelSelector, LabelSelectorRequirement } from './api-object.js'
-import { addFault, aggregateText, at, child, type FieldError, fieldErrorText, forbidden, invalid, required } from './field.js'
+import type { LabelSelector } from './api-object.js'
+import { addFault, aggregateText, at, type FieldError, fieldErrorText, invalid } from './field.js'
 import { labelValueFaults, qualifiedNameFaults } from './names.js'
 
 export type LabelOperator = '=' | '==' | '!=' | 'in' | 'notin' | 'exists' | '!' | 'gt' | 'lt'
@@ -87,16 +87,6 @@ export function parseLabelSelector(text: string): SelectorResult {
 
 export const selectorTextMax = 65536 // Characters; a URL longer than this is refused before.
 
-/** Faults of a LabelSelector in a spec. */
-export function validateLabelSelector(object: LabelSelector | undefined, path: string): FieldError[] {
-  if (object === undefined) return []
-  const errors = validateLabels(object.matchLabels, child(path, 'matchLabels'))
-  object.matchExpressions?.forEach((expression, index) => {
-    for (const fault of validateExpression(expression, at(child(path, 'matchExpressions'), index))) addFault(errors, () => fault)
-  })
-  return errors
-}
-
 export function validateLabels(labels: Readonly<Record<string, string>> | undefined, path: string): FieldError[] {
   const errors: FieldError[] = []
   for (const key in labels) {
@@ -104,30 +94,6 @@ export function validateLabels(labels: Readonly<Record<string, string>> | undefi
     for (const fault of qualifiedNameFaults(key)) addFault(errors, () => invalid(path, key, fault))
     for (const fault of labelValueFaults(value)) addFault(errors, () => invalid(path, value, fault))
   }
-  return errors
-}
-
-function validateExpression(expression: LabelSelectorRequirement, path: string): FieldError[] {
-  const errors: FieldError[] = []
-  const values = expression.values ?? []
-  const valuesPath = child(path, 'values')
-  switch (expression.operator) {
-    case 'In':
-    case 'NotIn':
-      if (values.length === 0) addFault(errors, () => required(valuesPath, "must be specified when `operator` is 'In' or 'NotIn'"))
-      break
-    case 'Exists':
-    case 'DoesNotExist':
-      if (values.length > 0)
-        addFault(errors, () => forbidden(valuesPath, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"))
-      break
-    default:
-      addFault(errors, () => invalid(child(path, 'operator'), expression.operator, 'not a valid selector operator'))
-  }
-  for (const fault of qualifiedNameFaults(expression.key ?? '')) addFault(errors, () => invalid(child(path, 'key'), expression.key, fault))
-  values.forEach((value, index) => {
-    for (const fault of labelValueFaults(value)) addFault(errors, () => invalid(at(valuesPath, index), value, fault))
-  })
   return errors
 }
 

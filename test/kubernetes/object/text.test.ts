@@ -37,10 +37,8 @@ import {
   roundUpToMilli,
   selectorInGo,
   selectorOf,
-  shortHumanDuration,
   subdomainName,
-  unitValue,
-  validateLabelSelector
+  unitValue
 } from '../../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 
@@ -259,31 +257,28 @@ t.test('durations', async t => {
   const m = 60 * s
   const h = 60 * m
   const d = 24 * h
-  const table: readonly [number, string, string][] = [
-    [-2 * s, '<invalid>', '<invalid>'],
-    [-1 * s, '0s', '0s'],
-    [-500, '0s', '0s'],
-    [0, '0s', '0s'],
-    [119 * s, '119s', '1m'],
-    [2 * m, '2m', '2m'],
-    [5 * m + s, '5m1s', '5m'],
-    [10 * m + 5 * s, '10m', '10m'],
-    [179 * m, '179m', '2h'],
-    [3 * h, '3h', '3h'],
-    [7 * h + 5 * m, '7h5m', '7h'],
-    [47 * h, '47h', '1d'],
-    [48 * h, '2d', '2d'],
-    [3 * d + 4 * h, '3d4h', '3d'],
-    [8 * d + h, '8d', '8d'],
-    [729 * d, '729d', '1y'],
-    [2 * 365 * d, '2y', '2y'],
-    [3 * 365 * d + 10 * d, '3y10d', '3y'],
-    [8 * 365 * d + d, '8y', '8y']
+  const table: readonly [number, string][] = [
+    [-2 * s, '<invalid>'],
+    [-1 * s, '0s'],
+    [-500, '0s'],
+    [0, '0s'],
+    [119 * s, '119s'],
+    [2 * m, '2m'],
+    [5 * m + s, '5m1s'],
+    [10 * m + 5 * s, '10m'],
+    [179 * m, '179m'],
+    [3 * h, '3h'],
+    [7 * h + 5 * m, '7h5m'],
+    [47 * h, '47h'],
+    [48 * h, '2d'],
+    [3 * d + 4 * h, '3d4h'],
+    [8 * d + h, '8d'],
+    [729 * d, '729d'],
+    [2 * 365 * d, '2y'],
+    [3 * 365 * d + 10 * d, '3y10d'],
+    [8 * 365 * d + d, '8y']
   ]
-  for (const [ms, human, short] of table) {
-    t.equal(humanDuration(ms), human)
-    t.equal(shortHumanDuration(ms), short)
-  }
+  for (const [ms, human] of table) t.equal(humanDuration(ms), human)
   t.equal(age(undefined, 0), '<unknown>')
   t.equal(age('1970-01-01T00:00:00Z', 5 * m), '5m')
 })
@@ -349,24 +344,6 @@ t.test('label selectors that do not parse say why', async t => {
     ['/a=b', 'unable to parse requirement: <nil>: Invalid value: "/a": prefix part must be non-empty']
   ]
   for (const [text, fault] of table) t.strictSame(parseLabelSelector(text), { ok: false, fault }, text)
-})
-
-t.test('LabelSelectors in specs', async t => {
-  const faults = validateLabelSelector(
-    {
-      matchExpressions: [
-        { key: 'a', operator: 'In' },
-        { key: 'a', operator: 'Exists', values: ['x'] },
-        { key: 'a', operator: 'Near' }
-      ]
-    },
-    'spec.selector'
-  )
-  t.strictSame(faults.map(field.fieldErrorText), [
-    "spec.selector.matchExpressions[0].values: Required value: must be specified when `operator` is 'In' or 'NotIn'",
-    "spec.selector.matchExpressions[1].values: Forbidden: may not be specified when `operator` is 'Exists' or 'DoesNotExist'",
-    'spec.selector.matchExpressions[2].operator: Invalid value: "Near": not a valid selector operator'
-  ])
 })
 
 t.test('field selectors', async t => {
