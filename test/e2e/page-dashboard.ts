@@ -68,7 +68,7 @@ export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): P
     await run('steps: [{ run: date }]')
     await tab.getByText('the dashboard cannot run programs').waitFor()
     await run(guest('held'))
-    await tab.getByText('ConfigMap held is there already').waitFor()
+    await tab.getByText('ConfigMap held already exists').waitFor()
     await run(guest('visitor'))
     await tab.getByText('Running: wait for configmap/go-on').waitFor()
     t.strictSame(await left(), ['of-the-guest', 'visitor'])

@@ -54,7 +54,7 @@ t.test('what the cluster lacks is refused before the first fault', async t => {
     ['fault: { action: kill, targets: [pod/web-0] }', /^x.yaml:4: steps\[1\].fault.targets\[0\]: /],
     ['drain: worker-2', /^x.yaml:4: steps\[1\].drain: there is no node worker-2/],
     ['wait: { get: widgets }', /^x.yaml:4: steps\[1\].wait.get: the cluster has no resource widgets/],
-    ['wait: { parts: etcd }', /^x.yaml:4: steps\[1\].wait.parts: there is no part etcd/]
+    ['wait: { parts: etcd }', /^x.yaml:4: steps\[1\].wait.parts: there is no component etcd/]
   ]
   for (const [step, error] of isLong ? cases : cases.slice(0, 2)) {
     const { result, errors, deeds } = await play(`${small}steps:\n  - fault: { action: kill, targets: [store] }\n  - ${step}`)
