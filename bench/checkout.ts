@@ -83,5 +83,12 @@ async function requestRound(clusters: Pair<ClusterProcess>, turns: ReadonlyMap<s
 function figureOf(name: string, pairs: readonly Pair<number>[]): Figure {
   const value = median(pairs.map(([ours]) => ours))
   const ratio = median(pairs.map(([ours, theirs]) => ours / theirs))
-  return { name, unit: name === 'start' ? 'ms' : 'per s', value, peer: value / ratio, also: { turns: pairs.length } }
+  return {
+    name,
+    unit: name === 'start' ? 'ms' : 'per s',
+    value,
+    peer: value / ratio,
+    isCost: name === 'start',
+    also: { turns: pairs.length }
+  }
 }

@@ -43,10 +43,10 @@ export const containers: Scenario = {
   what: 'pods of a cached image, run by runc on one node; peer: kubelet and containerd under upstream’s control plane',
   marks: [
     { figure: 'start to ready', at: 'most', value: 2000 },
-    { figure: '1 pod Ready', at: 'most', value: 0.5, of: 'ratio' },
-    { figure: `${manyPods} pods Ready`, at: 'most', value: 0.5, of: 'ratio' },
-    { figure: 'memory, no pod', at: 'most', value: 1, of: 'ratio' },
-    { figure: `memory, ${manyPods} pods`, at: 'most', value: 1, of: 'ratio' }
+    { figure: '1 pod Ready', at: 'least', value: 2, of: 'ratio' },
+    { figure: `${manyPods} pods Ready`, at: 'least', value: 2, of: 'ratio' },
+    { figure: 'memory, no pod', at: 'least', value: 1, of: 'ratio' },
+    { figure: `memory, ${manyPods} pods`, at: 'least', value: 1, of: 'ratio' }
   ],
   async run({ long }) {
     const scratch = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-containers-'))
@@ -168,5 +168,5 @@ async function inTurns(
 /** Ours first, then the peer's if there is one. */
 function figureOf(name: string, unit: string, [value = Number.NaN, peer]: readonly number[], details: readonly Parts[]): Figure {
   const also = details.flatMap((parts, at) => parts.map(([part, amount]) => [`${at === 0 ? 'ours' : 'peer'}: ${part}`, Math.round(amount)]))
-  return { name, unit, value, ...(peer !== undefined && { peer }), also: Object.fromEntries(also) }
+  return { name, unit, value, isCost: true, ...(peer !== undefined && { peer }), also: Object.fromEntries(also) }
 }
