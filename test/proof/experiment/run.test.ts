@@ -38,6 +38,20 @@ eventually: [{ get: cm/other, within: 1s }]`)
   t.match(reportLines(report, 80).at(-1), /^FAILED: 3 of 9 checks/)
 })
 
+t.test('a fault in the last step has time to show before the final conditions are checked', async t => {
+  const labels = '{ app: web }'
+  const pod = `{ metadata: { labels: ${labels} }, spec: { containers: [{ name: web, image: nginx }] } }`
+  const report = await play(`${small}manifests:
+  - { apiVersion: apps/v1, kind: Deployment, metadata: { name: web }, spec: { selector: { matchLabels: ${labels} }, template: ${pod} } }
+  - { apiVersion: v1, kind: Service, metadata: { name: web }, spec: { selector: ${labels}, ports: [{ port: 80 }] } }
+probes: [{ call: service/web }]
+steps: [{ fault: { action: kill, targets: ['pod/web-*'] } }]
+eventually: [{ get: deployment/web, healthy: true }]`)
+  const [fault, final] = report.checks
+  t.ok(final.atMs - fault.atMs >= 2_000, `the condition is first checked after ${final.atMs - fault.atMs} virtual ms`)
+  t.ok(report.probes[0].calls >= 15, `${report.probes[0].calls} calls`)
+})
+
 t.test('a step that fails ends those beside and after it, and the faults', async t => {
   const report = await play(`${small}steps:
   - fault: { action: api, user: ann, fail: 500 }
