@@ -60,6 +60,7 @@ export function faultRefusal(action: string): string | undefined {
 
 function whyNot(name: string): string {
   if (name === 'skew') return 'skew sets the time of day, which these actors do not have'
+  if (name === 'crash') return 'crash needs Kubernetes, where it hits containers; to crash an actor, use kill'
   return kindNamed(name) === undefined ? `${name} is not supported for a system of actors` : `${name} needs Kubernetes`
 }
 

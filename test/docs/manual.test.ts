@@ -28,14 +28,18 @@ t.test('the index links to every page', async t => {
   )
 })
 
+/** In a block with prompts, the other lines are output. */
+const commandLinesOf = (lines: string[]): string[] => (lines[0].startsWith('$ ') ? lines.filter(line => line.startsWith('$ ')) : lines)
+
 /** The arguments of each `kabuki …` in a code block or a code span. */
 function commandsIn(text: string): string[][] {
   const block = /^```(\w*)\n(.*?)^```/gms
   const lines = [...text.matchAll(block)].flatMap(([, language, body]) =>
-    ['', 'sh', 'yaml'].includes(language) ? body.replaceAll('\\\n', ' ').split('\n') : []
+    ['', 'sh', 'yaml'].includes(language) ? commandLinesOf(body.replaceAll('\\\n', ' ').split('\n')) : []
   )
   const spans = [...text.replace(block, '').matchAll(/`([^`\n]+)`/g)].map(([, span]) => span)
   return [...lines, ...spans]
+    .filter(line => !line.startsWith('kabuki volume ')) // The header of a volume's file.
     .map(line => line.replace(/'[^']*'|"[^"]*"/g, 'TEXT').replace(/ # .*/, ''))
     .flatMap(line => [...line.matchAll(/(?:^|npx |[(;&|] *)kabuki +([^;&|)>]+)/g)])
     .map(([, words]) => words.trim().split(/ +/))
