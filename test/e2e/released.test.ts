@@ -138,7 +138,7 @@ t.test('fcfb5f8: a data directory', { timeout: 300_000 }, async t => {
   const pki = (file: string) => readFileSync(path.join(cluster.dataDir, 'pki', file))
   const [host = ''] = (await cluster.status()).etcd
   const credentials = { rootCertificate: pki('ca.crt'), privateKey: pki('admin.key'), certChain: pki('admin.crt') }
-  const client = new Etcd3({ hosts: host, credentials })
+  const client = new Etcd3({ hosts: host.replace('127.0.0.1', 'localhost'), credentials })
   t.teardown(() => client.close())
   const { kvs } = await client.get('greeting').exec()
   t.equal(kvs[0]?.version, '2')

@@ -32,6 +32,12 @@ interface Member {
   output: string
 }
 
+// A test that fails must not leave them behind.
+const allMembers: Member[] = []
+process.once('exit', () => {
+  for (const member of allMembers) member.process.kill('SIGKILL')
+})
+
 export class RealEtcd {
   readonly #etcd: string
   readonly #directory: string
@@ -64,10 +70,7 @@ export class RealEtcd {
     })
     const started = new RealEtcd(etcd, directory, members)
     for (const member of members) started.#run(member)
-    // A test that fails must not leave them behind.
-    process.once('exit', () => {
-      for (const member of members) member.process.kill('SIGKILL')
-    })
+    allMembers.push(...members)
     return started
   }
 
