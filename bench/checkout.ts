@@ -88,7 +88,7 @@ function figureOf(name: string, pairs: readonly Pair<number>[]): Figure {
     unit: name === 'start' ? 'ms' : 'per s',
     value,
     peer: value / ratio,
-    isCost: name === 'start',
+    ...(name === 'start' && { isCost: true }),
     also: { turns: pairs.length }
   }
 }
