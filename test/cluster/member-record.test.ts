@@ -43,7 +43,7 @@ const cases: readonly (readonly [name: string, record: ClusterRecord | undefined
   ['a data directory of another cluster', single, [], stranger({ authority: 'x', memberOf: 'x' }), /belongs to cluster x/],
   ['keys of another cluster', pair, [], joiner({}, { keysOf: 'x' }), /keys belong to cluster x/],
   ['a stranger after the hand-over', pair, [], stranger(), /has a different CA/],
-  ['an address for loopback Services', loopback, [], stranger({}, { address: '192.0.2.1' }), /have loopback addresses/],
+  ['an address for loopback Services', loopback, [], stranger({}, { address: '192.0.2.1' }), /have permanent loopback addresses/],
   ['the next', pair, [0], joiner(), 2],
   ['a number that was freed', shared(member(0), member(2)), [0], joiner(), 1],
   ['that of an ephemeral one that has ended', shared(member(0), member(1, { isEphemeral: true })), [0], joiner(), 1],

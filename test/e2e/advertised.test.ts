@@ -63,7 +63,7 @@ t.test('an address that will not do is refused', { timeout }, async t => {
     t.match(await a.attempt(words(a, 'up', '--ephemeral', '--advertise-address', ...args)), { status: 1, stderr: why })
   const old = [process.execPath, command, 'up', '--nodes', '0', '--stores', '1', '--data-dir', 'old']
   await a.run([...old, '--', 'true'])
-  t.match(await a.attempt([...old, '--advertise-address', a.address]), { status: 1, stderr: /have loopback addresses/ })
+  t.match(await a.attempt([...old, '--advertise-address', a.address]), { status: 1, stderr: /have permanent loopback addresses/ })
 })
 
 t.test('two start without a route, and each works by itself', { timeout }, async t => {

@@ -107,8 +107,8 @@ t.test('no request goes to who cannot prove to be the node', async t => {
   await addNode('twin', '127.0.0.1')
   await addNode('mirror', '127.0.0.1', Number(new URL(api).port))
   await addNode('named', 'localhost')
-  t.match(await read('/api/v1/nodes/twin/proxy/healthz'), /^500 .*system:node:far-1.*not of system:node:twin/)
-  t.match(await read('/api/v1/nodes/mirror/proxy/api/v1/secrets'), /^500 .*kube-apiserver.*not of system:node:mirror/)
+  t.match(await read('/api/v1/nodes/twin/proxy/healthz'), /^500 .*system:node:far-1.*not system:node:twin/)
+  t.match(await read('/api/v1/nodes/mirror/proxy/api/v1/secrets'), /^500 .*kube-apiserver.*not system:node:mirror/)
   t.match(await read('/api/v1/nodes/named/proxy/healthz'), /^503 .*has no IP address/)
   for (const wrong of [certified('far-1', ['127.0.0.2']), certified('far-1', ['127.0.0.1'], makeAuthority(period))]) {
     kubelet.setSecureContext(wrong)

@@ -119,7 +119,7 @@ t.test('one that cannot be opened is refused with what to do', async t => {
     ['seed=7&view=%3Cscript%3E', /invalid: view/],
     ['seed=7&deeds=kill', /invalid: each action needs a time and a name/],
     ['seed=7&deeds=-1:heal', /invalid: times/],
-    ['seed=7&deeds=1:kill', /invalid: kill what\?/],
+    ['seed=7&deeds=1:kill', /invalid: kill needs a target/],
     ['seed=7&deeds=1:kill:%', /invalid: it contains a bad percent escape/],
     ['seed=7&deeds=2:pause:a,1:pause:a', /invalid: its actions are not in time order/],
     ['seed=7&deeds=2:pause:a,lost:heal,1:pause:a', /invalid: its actions are not in time order/],

@@ -247,7 +247,7 @@ t.test('a member with a log of another cluster, of another member or of a later 
   const { disk } = withSnapshot(1)
   const before = JSON.stringify([disk.segments, [...disk.files]])
   const misplaced = new Bench([self, ...peers], disk, { clusterId: 'd' }, 2)
-  t.match(misplaced.logs('cannot begin'), [{ reason: /of cluster c, not of d.*its own cluster\.json/ }])
+  t.match(misplaced.logs('cannot begin'), [{ reason: /belongs to cluster c, not d.*its own cluster\.json/ }])
   const exits = misplaced.effects.filter(effect => effect.kind === 'exit')
   t.equal(exits.length, 1)
   t.equal(JSON.stringify([disk.segments, [...disk.files]]), before)
