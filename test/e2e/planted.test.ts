@@ -12,6 +12,7 @@ import { commandOf, crds, type Planted, planted, stepsOf, whyMissing } from '../
 const patienceMs = 8_000
 
 t.setTimeout(0)
+t.jobs = 4 // An exploration spends most of its time waiting for an idle operator.
 
 t.test('a missing Secret is found, with the write after which the operator died', async t => {
   const operator = planted.find(({ name }) => name === 'second-secret') as Planted
@@ -31,7 +32,7 @@ for (const operator of planted) {
   if (!title.includes(process.env.ONLY ?? '')) continue
   const plans = [process.env.PLANS ?? operator.plans]
   const run = (isMended: boolean) =>
-    explore({ steps: stepsOf(operator), crds, command: commandOf(operator, { isMended }), plans, patienceMs })
+    explore({ steps: stepsOf(operator), crds, command: commandOf(operator, { isMended }), plans, patienceMs, jobs: 3 })
 
   t.test(title, { skip: unlessLong || whyMissing(language), timeout: 0 }, async t => {
     const { findings, text } = await run(false)
