@@ -133,7 +133,7 @@ function silence(scene: Scene): Chapter {
   const won = victoryIn(scene)
   if (won === undefined) return { ...running, holdUs: undefined }
   const why = won.first?.from === won.address ? 'its timer expired first' : 'the first candidate got no votes, then its own timer expired'
-  const text = `${memberName(won.address)} won: ${why}, and ${won.voters} voted for it. What if both timers had expired at the same time?`
+  const text = `${memberName(won.address)} won: ${why}, and ${won.voters} voted for it. What if both timers expire together?`
   const fromUs = sinceUs + silenceUs
   const offer: TourOffer = { title: 'Go back and try', fromUs, actions: [], progress: { part: 'again', fallen, sinceUs: fromUs } }
   return { ...running, holdUs: won.atUs + settledUs, stop: { text, about: [won.address], offer } }
