@@ -62,7 +62,7 @@ t.test('they lead, under their own users, and roll a Deployment out', { skip, ti
 })
 
 t.test('options for a component that does not run are refused', { skip }, async t => {
-  await t.rejects(startCluster({ controllerManagers: 0, zones: ['a'] }), /--zones needs .* --controller-managers 0/)
-  await t.rejects(startCluster({ controllerManagers: 0, controllers: [] }), /--controllers needs/)
+  await t.rejects(startCluster({ controllerManagers: 0, zones: ['a'] }), /--zones configures .* --controller-managers 0/)
+  await t.rejects(startCluster({ controllerManagers: 0, controllers: [] }), /--controllers configures/)
   await t.rejects(startCluster({ schedulers: 0, schedulerPlugins: [{ name: 'p', url: 'file:///p.js' } as any] }), /schedulers: 0/)
 })
