@@ -6,7 +6,7 @@ import { callControl, controlSocketPath } from '../../lib/io/control/node/index.
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import type { RunningCluster } from '../../lib/testing/index.js'
 import { type Reply, type Subject, shape } from '../faults/table/subject.js'
-import { runTable } from '../faults/table/table.js'
+import { rows, runTable } from '../faults/table/table.js'
 import { unlessLong } from '../long.js'
 import { portStart } from './cluster.js'
 
@@ -41,8 +41,13 @@ function subjectOf(threads: RunningCluster): Subject {
   }
 }
 
-t.test('each fault has its effect, and heals', { skip, timeout: 3_600_000 }, async t => {
-  const cluster = await startCluster({ port: portStart, ...shape })
-  t.teardown(() => cluster.stop())
-  await runTable(t, subjectOf(cluster))
-})
+// A row mostly waits for real time to pass, so several clusters take the rows from one queue.
+const clusters = 5
+const queue = rows.values()
+t.jobs = clusters
+for (let at = 0; at < clusters; at++)
+  t.test(`each fault has its effect, and heals: cluster ${at}`, { skip, timeout: 1_200_000 }, async t => {
+    const cluster = await startCluster({ port: portStart + 10 * at, ...shape })
+    t.teardown(() => cluster.stop())
+    await runTable(t, subjectOf(cluster), queue)
+  })

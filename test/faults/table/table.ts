@@ -39,9 +39,9 @@ function isInShortForm(row: Row, at: number, count: number): boolean {
   return row.isCostly !== true && at === (turn % 2 === 1 ? 0 : turn % count)
 }
 
-export async function runTable(t: Test, cluster: Subject): Promise<void> {
-  await becomes(cluster, () => runsOn(cluster, 'worker-3'), 60_000) // With ONLY, any row may be the first.
-  for (const row of rows) {
+export async function runTable(t: Test, cluster: Subject, queue: Iterable<Row> = rows): Promise<void> {
+  await becomes(cluster, () => runsOn(cluster, 'worker-3'), 60_000) // Any row may be the first.
+  for (const row of queue) {
     const aims = row.aims.flatMap(family => Object.entries(family))
     const seenWell = new Set<string>()
     for (const [at, [kind, aimAt]] of aims.entries()) {
