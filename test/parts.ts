@@ -26,7 +26,8 @@ export const parts: readonly Part[] = [
   { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watchers))/, lanes: 2 },
   { name: 'full-store', files: /^e2e\/full-store/, lanes: 1 },
   { name: 'dashboard', files: /^(page\/|e2e\/page|docs\/lessons)/, lanes: 2 },
-  { name: 'package', files: /^(docs\/|system\/|e2e\/(package|examples|envtest))/, lanes: 2 },
+  { name: 'clients', files: /^e2e\/(examples|envtest)/, lanes: 2 },
+  { name: 'package', files: /^(docs\/|system\/|e2e\/package)/, lanes: 2 },
   { name: 'other', files: /^/, lanes: 3 }
 ]
 
