@@ -1,4 +1,4 @@
-// The parts of `npm run test:long`. Each takes at most 15 minutes on 2 cores.
+// The parts of `npm run test:long`. Each should take at most 15 minutes on 2 cores.
 //
 // A test file belongs to test:long if it imports `long.ts`, directly or through a helper. It runs in the first part that matches its path.
 // The last part matches everything, so no file can be left out.
