@@ -17,8 +17,9 @@ export function joinSockets(one: Socket, other: Socket): void {
   joinStreams(one, other, resetSocket)
 }
 
-/** libuv does not reset a socket that it is shutting down, and Node then never closes it. */
 export function resetSocket(socket: Socket): void {
-  if (socket.destroyed || socket.connecting || socket.writableEnded) socket.destroy()
+  // libuv does not reset a socket that it is shutting down, and Node then never closes it. Such a socket has sent all its data.
+  const isShuttingDown = socket.writableEnded && socket.writableLength === 0 && !socket.writableFinished
+  if (socket.destroyed || socket.connecting || isShuttingDown) socket.destroy()
   else socket.resetAndDestroy()
 }
