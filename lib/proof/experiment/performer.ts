@@ -25,6 +25,8 @@ const judged = (answer: Result<unknown>): Judgement => (answer.ok ? held() : { h
 
 export class Performer {
   readonly harms: Harm[] = []
+  /** When the latest step that can change the cluster ended. */
+  actedMs = Number.NEGATIVE_INFINITY
   readonly #host: ExperimentHost
   readonly #objects: Objects
   readonly #observer: Observer
@@ -45,6 +47,7 @@ export class Performer {
     if (step.verb === 'drain' || step.verb === 'delete') this.harms.push(harm)
     const judgement = yield* this.#perform(step)
     harm.isOver = true
+    if (!['sleep', 'wait', 'expect'].includes(step.verb)) this.actedMs = this.#host.nowMs()
     return judgement
   }
 

@@ -31,8 +31,8 @@ import { boundChecks, type Check, type Report } from './report.js'
 export const tickMs = 10
 
 const catchUpMs = 30_000
-/** Right after a fault, an object's status still says that it is healthy, and the final conditions would pass on that. */
-const faultEffectMs = 2_000
+/** Right after a fault or a change, an object's status still says that it is healthy, and the final conditions would pass on that. */
+const effectMs = 2_000
 const recovery: Written = { path: '', name: 'the workloads that were healthy are healthy again' }
 
 const outOfReach = 'no outside program can reach the simulator: remove --sim, or use the steps apply, patch, delete and drain'
@@ -143,8 +143,7 @@ export class ExperimentRun {
     this.doing = 'healing'
     this.#faults = yield* performer.heal()
     this.doing = 'healed; waiting for the final conditions'
-    const harmedMs = performer.harms.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY
-    while (isComplete && host.nowMs() < harmedMs + faultEffectMs) yield
+    while (isComplete && host.nowMs() < performer.actedMs + effectMs) yield
     const claims = this.#experiment.eventually.map(claim =>
       this.#note(
         claim,

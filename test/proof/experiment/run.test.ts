@@ -40,16 +40,24 @@ eventually: [{ get: cm/other, within: 1s }]`)
 
 t.test('a fault in the last step has time to show before the final conditions are checked', async t => {
   const labels = '{ app: web }'
-  const pod = `{ metadata: { labels: ${labels} }, spec: { containers: [{ name: web, image: nginx }] } }`
+  const container = '{ name: web, image: nginx, readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 1 } }'
+  const pod = `{ metadata: { labels: ${labels} }, spec: { containers: [${container}] } }`
   const report = await play(`${small}manifests:
   - { apiVersion: apps/v1, kind: Deployment, metadata: { name: web }, spec: { selector: { matchLabels: ${labels} }, template: ${pod} } }
   - { apiVersion: v1, kind: Service, metadata: { name: web }, spec: { selector: ${labels}, ports: [{ port: 80 }] } }
-probes: [{ call: service/web }]
+probes: [{ call: service/web, answered: { atLeast: 99% } }]
 steps: [{ fault: { action: kill, targets: ['pod/web-*'] } }]
 eventually: [{ get: deployment/web, healthy: true }]`)
-  const [fault, final] = report.checks
-  t.ok(final.atMs - fault.atMs >= 2_000, `the condition is first checked after ${final.atMs - fault.atMs} virtual ms`)
+  t.equal(report.result, 'failed')
   t.ok(report.probes[0].calls >= 15, `${report.probes[0].calls} calls`)
+})
+
+t.test('a patch in the last step has time to break what the final conditions check', async t => {
+  const report = await play(`${small}manifests:
+  - { apiVersion: v1, kind: Pod, metadata: { name: web }, spec: { containers: [{ name: web, image: nginx }] } }
+steps: [{ patch: pod/web, with: { spec: { activeDeadlineSeconds: 1 } } }]
+eventually: [{ get: pod/web, condition: Ready, within: 1s }]`)
+  t.strictSame(results(report).slice(0, 2), ['step passed', 'eventually failed'])
 })
 
 t.test('a step that fails ends those beside and after it, and the faults', async t => {
