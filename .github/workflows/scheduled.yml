@@ -76,6 +76,15 @@ jobs:
       - uses: ./.github/actions/setup
       - run: npm run search -- --seeds 4000 --twice 400
 
+  all-plans:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: npm run build
+      - run: sudo -E env "PATH=$PATH" KABUKI_LONG=1 "PLANS=*" TAP_TIMEOUT=0 node dist/test/e2e/planted.test.js
+
   coverage:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

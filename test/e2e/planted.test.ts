@@ -26,15 +26,18 @@ t.test('a missing Secret is found, with the write after which the operator died'
   )
 })
 
-for (const operator of planted) {
-  const { name, language, finding } = operator
-  const title = `${language}: ${name}`
-  if (!title.includes(process.env.ONLY ?? '')) continue
+const titleOf = ({ language, name }: Planted): string => `${language}: ${name}`
+const chosen = planted.filter(operator => titleOf(operator).includes(process.env.ONLY ?? ''))
+if (chosen.length === 0) t.fail(`no operator matches ONLY=${process.env.ONLY}`)
+
+const passedCounts: number[] = []
+const tests = chosen.map(operator => {
+  const { language, finding } = operator
   const plans = [process.env.PLANS ?? operator.plans]
   const run = (isMended: boolean) =>
     explore({ steps: stepsOf(operator), crds, command: commandOf(operator, { isMended }), plans, patienceMs, jobs: 3 })
 
-  t.test(title, { skip: unlessLong || whyMissing(language), timeout: 0 }, async t => {
+  return t.test(titleOf(operator), { skip: unlessLong || whyMissing(language), timeout: 0 }, async t => {
     const { findings, text } = await run(false)
     const found = findings.find(({ id }) => id.startsWith(finding))
     t.ok(found, `${finding} is found by ${found?.plan?.id}`, { text })
@@ -45,6 +48,13 @@ for (const operator of planted) {
     )
     const fixed = await run(true)
     const passed = fixed.plans.filter(({ outcome }) => outcome === 'passed').length
+    passedCounts.push(passed)
     t.ok(fixed.ok && passed > 0, `the fixed operator passes ${passed} plans`, { text: fixed.text })
   })
+})
+
+await Promise.all(tests)
+if (process.env.PLANS === '*' && passedCounts.length === planted.length) {
+  const total = passedCounts.reduce((sum, count) => sum + count)
+  t.ok(total >= 1_000, `the fixed operators pass ${total} plans in all`)
 }
