@@ -9,13 +9,13 @@
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { node } from './e2e/cluster.js'
-import { hasLongTests, partOf, parts } from './parts.js'
+import { hasLongTests, jobs, partOf } from './parts.js'
 
 const { values, positionals: chosen } = parseArgs({
   options: { long: { type: 'boolean' }, parts: { type: 'boolean' } },
   allowPositionals: true
 })
-const names = parts.map(({ name }) => name)
+const names = jobs.map(({ name }) => name)
 if (values.parts) {
   console.log(JSON.stringify(names))
   process.exit()
@@ -51,10 +51,12 @@ t.setTimeout(0)
 if (values.long) {
   const files = filesOf([''], ['shelves/']).filter(hasLongTests)
   for (const name of chosen.length === 0 ? names : chosen) {
-    const part = parts.find(part => part.name === name)
-    const own = files.filter(file => partOf(file) === part)
-    if (part === undefined) t.fail(`there is no part "${name}": use ${names.join(', ')}`)
-    else await t.test(name, { timeout: 0 }, async t => run(t, own, part.lanes, { KABUKI_LONG: '1' }))
+    const named = jobs.filter(job => job.name === name || job.part.name === name)
+    if (named.length === 0) t.fail(`there is no part "${name}": use ${names.join(', ')}`)
+    for (const { name, part, variables } of named) {
+      const own = files.filter(file => partOf(file) === part)
+      await t.test(name, { timeout: 0 }, async t => run(t, own, part.lanes, { KABUKI_LONG: '1', ...variables }))
+    }
   }
 } else {
   const files = filesOf(['shelves/', ...ownProcess]).filter(file => chosen.length === 0 || chosen.some(path => file.startsWith(path)))

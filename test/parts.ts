@@ -10,12 +10,14 @@ interface Part {
   readonly files: RegExp
   /** How many files run at a time. */
   readonly lanes: number
+  /** Splits the part into `name-1`, `name-2` and so on. Each runs the same files with `SHARE=1/4`, and they select their tests by it. */
+  readonly shares?: number
 }
 
 export const parts: readonly Part[] = [
   { name: 'seeds', files: /^(proof\/search|runtime\/sim|store\/raft)\//, lanes: 2 },
   { name: 'zoo', files: /^zoo\//, lanes: 1 },
-  { name: 'planted', files: /^e2e\/planted/, lanes: 1 },
+  { name: 'planted', files: /^e2e\/planted\.test/, lanes: 1, shares: 4 },
   { name: 'explore', files: /^(e2e|docs)\/explore/, lanes: 1 },
   { name: 'fault-table', files: /^e2e\/fault-table/, lanes: 1 },
   { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|pod-traffic))/, lanes: 3 },
@@ -30,6 +32,13 @@ export const parts: readonly Part[] = [
   { name: 'package', files: /^(docs\/|system\/|e2e\/package)/, lanes: 2 },
   { name: 'other', files: /^/, lanes: 3 }
 ]
+
+/** What runs as one job: a part, or one share of it. */
+export const jobs = parts.flatMap(part => {
+  const { name, shares } = part
+  if (shares === undefined) return [{ name, part, variables: {} }]
+  return Array.from({ length: shares }, (_, at) => ({ name: `${name}-${at + 1}`, part, variables: { SHARE: `${at + 1}/${shares}` } }))
+})
 
 export const partOf = (file: string): Part => parts.find(({ files }) => files.test(file)) as Part
 

@@ -1,7 +1,7 @@
 // `explore` finds each planted bug without any assertion, and finds nothing in the fixed operators.
 //
 // `npm test` runs one plan of one operator. `test:long` runs, for every operator, all plans of the kind that exposes its bug.
-// `PLANS='*'` runs every plan, which takes hours. `ONLY=python` selects tests by their title.
+// `PLANS='*'` runs every plan, which takes hours. `ONLY=python` selects tests by their title, and `SHARE=2/4` every fourth from the second.
 
 import t from 'tap'
 import { explore } from '../../lib/index.js'
@@ -27,8 +27,10 @@ t.test('a missing Secret is found, with the write after which the operator died'
 })
 
 const titleOf = ({ language, name }: Planted): string => `${language}: ${name}`
-const chosen = planted.filter(operator => titleOf(operator).includes(process.env.ONLY ?? ''))
-if (chosen.length === 0) t.fail(`no operator matches ONLY=${process.env.ONLY}`)
+const matching = planted.filter(operator => titleOf(operator).includes(process.env.ONLY ?? ''))
+if (matching.length === 0) t.fail(`no operator matches ONLY=${process.env.ONLY}`)
+const [share, shares] = (process.env.SHARE ?? '1/1').split('/').map(Number)
+const chosen = matching.filter((_, at) => at % shares === share - 1)
 
 const passedCounts: number[] = []
 const tests = chosen.map(operator => {
