@@ -1,4 +1,4 @@
-// Sixteen small operators. Each has one bug that only a fault exposes, and a fixed version without it.
+// Small operators. Each has one bug that only a fault exposes, and a fixed version without it.
 //
 // Twelve follow the patterns of bugs that Sieve (OSDI'22) found in released operators. Each pattern's file describes its bug.
 
@@ -29,6 +29,9 @@ export const planted: readonly Planted[] = [
     finding: 'differs:statefulset:default/orders:spec.replicas'
   },
   { name: 'blind-retry', language: 'typescript', steps: 'one', plans: 'lose:*', finding: 'extra:pod' },
+  { name: 'hopeful-create', language: 'typescript', steps: 'one', plans: 'lose-late:*', finding: 'extra:pod' },
+  { name: 'unread-password', language: 'typescript', steps: 'configure', plans: 'read:*', finding: 'renewed:secret' },
+  { name: 'dropped-conflict', language: 'typescript', steps: 'configure', plans: 'conflict:*', finding: 'differs:configmap' },
   { name: 'deaf-watch', language: 'typescript', steps: 'configure', plans: 'break:*', finding: 'deaf' },
   { name: 'deposed-leader', language: 'typescript', steps: 'configure', plans: 'leader:*', finding: 'two-leaders' },
   { name: 'interrupted-resize', language: 'go', steps: 'expand', plans: 'kill:*', finding: 'differs:persistentvolumeclaim' },

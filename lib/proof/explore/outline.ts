@@ -19,6 +19,10 @@ export interface StepOutline {
   readonly role: RecordedStep['role']
   /** The operator's writes that change something, in the order of the first run. */
   readonly writes: readonly WriteName[]
+  /** The keys of the writes that carry a resource version, and so can conflict. */
+  readonly versioned: readonly string[]
+  /** The gets and lists that are worth failing. */
+  readonly reads: readonly Read[]
   readonly watched: readonly string[]
   /** The watched resources that anybody changed. */
   readonly changed: readonly string[]
@@ -33,6 +37,14 @@ export interface StepOutline {
   /** The objects that the operator has created so far and that still exist. */
   readonly children: readonly Made[]
 }
+
+interface Read extends WriteName {
+  /** It is the first of its kind after the operator has changed what it reads. */
+  readonly followsWrite: boolean
+}
+
+/** An operator without a cache reads the same object in every pass. The later reads mostly repeat the first ones. */
+const sameReadsMax = 2
 
 export interface Made {
   readonly resource: string
@@ -64,6 +76,8 @@ function shared(a: StepOutline, b: StepOutline): StepOutline {
   return {
     ...a,
     writes: both(a.writes, b.writes, writeKey),
+    versioned: both(a.versioned, b.versioned),
+    reads: both(a.reads, b.reads, writeKey),
     watched: both(a.watched, b.watched),
     changed: both(a.changed, b.changed),
     deleted: both(a.deleted, b.deleted),
@@ -73,16 +87,20 @@ function shared(a: StepOutline, b: StepOutline): StepOutline {
 }
 
 function stepOf(run: Run, at: number, plain: (name: string) => string): StepOutline {
-  const { name, role, requests, changes, watched } = run.steps[at] as RecordedStep
+  const { name, role, requests, reads = [], changes, watched } = run.steps[at] as RecordedStep
   const soFar = run.steps.slice(0, at + 1)
   const revisions = new Set(changes.map(({ revision }) => revision))
   const entries = run.history.filter(({ revision }) => revision !== undefined && revisions.has(revision))
   const own = entries.filter(({ user }) => user === stepsUser)
   const watchedOf = (some: readonly HistoryEntry[]): string[] => [...new Set(some.map(resourceOf))].filter(one => watched.includes(one))
+  const changing = requests.filter(({ changed }) => changed)
+  const writes = namesOf(changing, plain)
   return {
     name,
     role,
-    writes: writesOf(requests, plain),
+    writes,
+    versioned: writes.filter((_, at) => changing[at]?.verb === 'update' || changing[at]?.versioned).map(writeKey),
+    reads: readsOf(reads, changing, plain),
     watched,
     changed: watchedOf(entries),
     deleted: watchedOf(entries.filter(entry => entry.changes.some(({ type }) => type === 'deleted'))),
@@ -93,16 +111,25 @@ function stepOf(run: Run, at: number, plain: (name: string) => string): StepOutl
   }
 }
 
-/** A write is numbered as a rule counts it: among all that its name's pattern matches. */
-function writesOf(requests: readonly HistoryEntry[], plain: (name: string) => string): WriteName[] {
-  const changing = requests.filter(({ changed }) => changed)
-  return changing.map((entry, at) => {
-    const { verb, namespace } = entry
-    const resource = targetOf(entry)
+/** Whether a rule for that name matches the request. An empty namespace or name matches all. */
+const matches = ({ verb, resource, namespace, name }: Omit<WriteName, 'nth'>, entry: HistoryEntry): boolean =>
+  entry.verb === verb && targetOf(entry) === resource && ['', entry.namespace].includes(namespace) && matchesGlob(name || '*', entry.name)
+
+/** A request is numbered as a rule counts it: among all that its name's pattern matches. */
+function namesOf(entries: readonly HistoryEntry[], plain: (name: string) => string): WriteName[] {
+  return entries.map((entry, at) => {
     const name = entry.generateName === undefined ? plain(entry.name) : `${entry.generateName}*`
-    const isAlike = (other: HistoryEntry): boolean =>
-      other.verb === verb && other.namespace === namespace && targetOf(other) === resource && matchesGlob(name, other.name)
-    return { verb, resource, namespace, name, nth: changing.slice(0, at).filter(isAlike).length + 1 }
+    const named = { verb: entry.verb, resource: targetOf(entry), namespace: entry.namespace, name }
+    return { ...named, nth: entries.slice(0, at).filter(other => matches(named, other)).length + 1 }
+  })
+}
+
+function readsOf(reads: readonly HistoryEntry[], writes: readonly HistoryEntry[], plain: (name: string) => string): Read[] {
+  return namesOf(reads, plain).flatMap((read, at) => {
+    const entry = reads[at] as HistoryEntry
+    const written = writes.find(write => resourceOf(write) === resourceOf(entry) && ['', write.name].includes(entry.name))
+    const followsWrite = written !== undefined && entry === reads.find(one => one.sequence > written.sequence && matches(read, one))
+    return read.nth <= sameReadsMax || followsWrite ? [{ ...read, followsWrite }] : []
   })
 }
 

@@ -1,6 +1,20 @@
 // A plan is one fault and the point in the steps where it is injected. It identifies a request by content, never by position or time.
 
-export type PlanKind = 'kill' | 'refuse' | 'lose' | 'late' | 'gap' | 'break' | 'down' | 'old-list' | 'leader' | 'drift' | 'restart'
+export type PlanKind =
+  | 'kill'
+  | 'refuse'
+  | 'lose'
+  | 'lose-late'
+  | 'read'
+  | 'conflict'
+  | 'late'
+  | 'gap'
+  | 'break'
+  | 'down'
+  | 'old-list'
+  | 'leader'
+  | 'drift'
+  | 'restart'
 
 export interface Plan {
   /** The same in every exploration of the same steps, and safe in a shell: `kill:create:update:configmaps:web-conf:1`. */
@@ -12,7 +26,7 @@ export interface Plan {
   readonly text: string
   /** Why a real cluster can do that. */
   readonly why: string
-  /** The write that the fault hits. For `late`, the watch is delayed from this write on, or for the whole step if this is unset. */
+  /** The request that the fault hits. For `late`, the watch is delayed from this write on, or for the whole step if this is unset. */
   readonly write?: WriteName
   /** The comma-separated resources whose watch or list is hit, as RBAC names them: `statefulsets.apps`. Default: all. */
   readonly resource?: string
@@ -37,7 +51,7 @@ export interface WriteName {
   readonly namespace: string
   /** Random parts are replaced with `*`. */
   readonly name: string
-  /** The position among the step's matching writes that change something, starting at 1. */
+  /** The position among the step's matching reads, or writes that change something, starting at 1. */
   readonly nth: number
 }
 

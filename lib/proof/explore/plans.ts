@@ -3,6 +3,7 @@
 import type { Outline } from './outline.js'
 import type { Plan } from './plan.js'
 import { brokenWatches } from './plans/break.js'
+import { conflicts } from './plans/conflict.js'
 import { downs } from './plans/down.js'
 import type { Planner } from './plans/draft.js'
 import { drifts } from './plans/drift.js'
@@ -11,7 +12,9 @@ import { kills } from './plans/kill.js'
 import { lateWatches } from './plans/late.js'
 import { secondLeaders } from './plans/leader.js'
 import { lostAnswers } from './plans/lose.js'
+import { lostAndLate } from './plans/lose-late.js'
 import { oldLists } from './plans/old-list.js'
+import { failedReads } from './plans/read.js'
 import { refusals } from './plans/refuse.js'
 import { restarts } from './plans/restart.js'
 
@@ -20,7 +23,10 @@ const planners: readonly Planner[] = [
   kills,
   oldLists,
   lostAnswers,
+  lostAndLate,
   refusals,
+  failedReads,
+  conflicts,
   lateWatches,
   gaps,
   brokenWatches,

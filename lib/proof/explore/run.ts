@@ -44,6 +44,8 @@ export interface RecordedStep extends Phase {
   readonly unwatched?: readonly string[]
   /** The resources that the operator listed with `resourceVersion=0`, which allows a stale response. */
   readonly listedAtAnyVersion: readonly string[]
+  /** The operator's first gets and lists, in a run without a fault. */
+  readonly reads?: readonly HistoryEntry[]
   /** The user's `eventually` that held at the end. */
   readonly kept?: readonly string[]
   /** The error, if the API kept rejecting the step until the patience expired. */
@@ -54,7 +56,7 @@ export interface RecordedStep extends Phase {
 
 /** A step, or the restart after one: what happened in it, and how it ended. */
 export interface Phase {
-  /** The writes of all operator processes, including failed and no-op writes, and all requests that were denied. */
+  /** The writes of all operator processes, including failed and no-op writes, and the reads that were denied or failed by a fault. */
   readonly requests: readonly HistoryEntry[]
   readonly changes: readonly Change[]
   /** The commands that the operator ran in pods. */

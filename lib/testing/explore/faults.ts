@@ -1,22 +1,25 @@
 // Implements each kind of plan. Each function runs the plan's step, injects the fault, records when it fired, and ends it.
 
-import { type Child, type Plan, type PlanKind, resourceOf, stepsUser, type WriteName } from '../../proof/explore/index.js'
+import { type Child, type Plan, type PlanKind, resourceOf, stepsUser } from '../../proof/explore/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
-import type { ChaosMethods } from '../chaos.js'
 import type { KubernetesObject } from '../client.js'
 import type { RuleHandle } from '../rule-handle.js'
+import { addRule, addWriteRule, fireAt, oldViewMs, type Rule } from './fault-rules.js'
+import { conflict, failRead, loseLate } from './request-faults.js'
 import { foreground, type Runner } from './runner.js'
 import { deleteIfThere } from './script.js'
 import { waitUntilIdle } from './step-waits.js'
 import { waitUntilQuiet } from './wait.js'
 
 type RunFault = (runner: Runner, plan: Plan) => Promise<unknown>
-type Rule = Parameters<ChaosMethods['api']>[0]
 
 export const faults: Readonly<Record<PlanKind, RunFault>> = {
   kill,
   refuse: (runner, plan) => failWrite(runner, plan, { fail: 500 }),
   lose: (runner, plan) => failWrite(runner, plan, { loseAnswer: true }),
+  'lose-late': loseLate,
+  read: failRead,
+  conflict,
   late,
   gap,
   break: breakWatches,
@@ -31,38 +34,8 @@ export const faults: Readonly<Record<PlanKind, RunFault>> = {
 const leaseMsMax = 180_000
 /** The new leader is paused for this long, well within its lease, so that the old one does not simply lose the race. */
 const headStartMs = 2_000
-/** Long enough for an operator that requeues after a second or two to do so on its stale cache. */
-const oldViewMs = 2_300
 /** The time that a cache gets to process the events that were held back. */
 const catchUpMs = 300
-
-const addRule = (runner: Runner, rule: Rule): Promise<RuleHandle> =>
-  runner.cluster.chaos.api({ group: runner.environment.operator.group, ...rule })
-
-async function addWriteRule(runner: Runner, { write }: Plan, effect: Rule): Promise<RuleHandle> {
-  const { verb, resource, namespace, name, nth } = write as WriteName
-  const rule = await addRule(runner, {
-    verb,
-    resource,
-    ...(namespace && { namespace }),
-    ...(name && { name }),
-    nth,
-    changes: true,
-    ...effect
-  })
-  await runner.putWatchesAhead()
-  return rule
-}
-
-/** The fault began with the request that this rule hit. */
-async function fireAt(runner: Runner, rule: RuleHandle): Promise<void> {
-  await runner.recorder.pull()
-  const { history } = runner.recorder
-  const hit = history.find(({ fault }) => fault === rule.id)
-  if (hit === undefined) return runner.fire()
-  const before = history.findLast(({ sequence, revision }) => sequence < hit.sequence && revision !== undefined)
-  runner.fire(hit.revision === undefined ? before?.revision : hit.revision - 1, hit.atMs - hit.tookMs)
-}
 
 async function kill(runner: Runner, plan: Plan): Promise<void> {
   const rule = await addWriteRule(runner, plan, { hold: 'after' })

@@ -23,6 +23,8 @@ const answerTimeoutMs = 60_000
 const background = /^\/registry\/(leases|events)\//
 const reads = ['get', 'list', 'watch']
 const switchingProtocols = 101
+/** The limit for one step. An operator that polls never stops reading. */
+const readsMax = 500
 
 const pastOf = (cluster: RunningCluster, after?: number): Promise<PastReply> =>
   callControl(controlSocketPath(cluster.dataDir), { method: 'past', params: { after } }, answerTimeoutMs) as Promise<PastReply>
@@ -85,11 +87,16 @@ export class Recorder {
   since(from: Position): Pick<Phase, 'requests' | 'changes' | 'commands' | 'objects'> {
     const asked = this.asked.slice(from.asked)
     return {
-      requests: asked.filter(entry => entry.denied !== undefined || !(isRead(entry) || isBackground(entry) || entry.command !== undefined)),
+      requests: asked.filter(entry => hasFailed(entry) || !(isRead(entry) || isBackground(entry) || entry.command !== undefined)),
       commands: asked.filter(({ command, code }) => command !== undefined && code === switchingProtocols),
       changes: this.changes.slice(from.changes),
       objects: [...this.#touched.values()]
     }
+  }
+
+  readsSince(from: Position): HistoryEntry[] {
+    const reads = this.asked.slice(from.asked).filter(entry => isRead(entry) && entry.verb !== 'watch' && !isBackground(entry))
+    return reads.slice(0, readsMax)
   }
 
   /** Returns the resources of the operator's successful requests that match `isWanted`, starting at index `from`. */
@@ -124,5 +131,7 @@ export class Recorder {
     })
   }
 }
+
+const hasFailed = ({ denied, fault, code }: HistoryEntry): boolean => denied !== undefined || (fault !== undefined && code === 500)
 
 const isRead = ({ verb, command, denied }: HistoryEntry): boolean => reads.includes(verb) && command === undefined && denied === undefined

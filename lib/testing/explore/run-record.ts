@@ -97,7 +97,8 @@ export class RunRecord {
   endStep(isUnseen: boolean, unwatched: readonly string[] = []): void {
     const invariants = Object.entries(this.#options.eventually ?? {})
     const kept = invariants.filter(([, invariant]) => !invariant(this.#recorder.past.now)).map(([guarantee]) => guarantee)
-    this.push({ ...(this.stepsSoFar.at(-1) as RecordedStep), isUnseen, kept, unwatched })
+    const reads = this.#spec.plan === undefined ? this.#recorder.readsSince(this.open.from) : []
+    this.push({ ...(this.stepsSoFar.at(-1) as RecordedStep), isUnseen, kept, unwatched, reads })
   }
 
   push(step: RecordedStep): void {

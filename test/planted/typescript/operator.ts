@@ -100,6 +100,9 @@ export function cached<Spec>(database: Database, resource: Resource, name: strin
   return child as Stored<Spec> | undefined
 }
 
+export const cachedChildren = (database: Database, resource: Resource): Stored[] =>
+  [...(caches.get(resource)?.values() ?? [])].filter(child => isOwned(child, database) && !child.metadata.deletionTimestamp)
+
 /** Its children of a kind, from the server and not from the cache. */
 export async function listChildren(database: Database, resource: Resource): Promise<Stored[]> {
   const { items } = await ask<List>('GET', pathOf(resource, database.metadata.namespace))
@@ -112,9 +115,13 @@ export async function confirm({ metadata }: Database): Promise<void> {
   if (now.uid !== metadata.uid || now.generation !== metadata.generation) throw new Error('the cache is behind')
 }
 
-export function create({ metadata: { name, namespace, uid } }: Database, resource: Resource, child: Child): Promise<Stored> {
-  const ownerReferences = [{ apiVersion: 'example.com/v1', kind: 'Database', name, uid, controller: true }]
-  return ask('POST', pathOf(resource, namespace), { ...child, metadata: { ...child.metadata, ownerReferences } })
+export const ownedBy = ({ metadata: { name, uid } }: Database) => [
+  { apiVersion: 'example.com/v1', kind: 'Database', name, uid, controller: true }
+]
+
+export function create(database: Database, resource: Resource, child: Child): Promise<Stored> {
+  const metadata = { ...child.metadata, ownerReferences: ownedBy(database) }
+  return ask('POST', pathOf(resource, database.metadata.namespace), { ...child, metadata })
 }
 
 const has = (actual: any, wanted: unknown): boolean =>

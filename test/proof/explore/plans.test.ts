@@ -71,7 +71,7 @@ t.test('ids are unique, safe in a shell, and the same each time', async t => {
 
 t.test('the first plans are each of another kind', async t => {
   const kinds = planned(three()).map(({ kind }) => kind)
-  t.strictSame(kinds.slice(0, 8), ['kill', 'old-list', 'lose', 'late', 'gap', 'break', 'down', 'restart'])
+  t.strictSame(kinds.slice(0, 9), ['kill', 'old-list', 'lose', 'lose-late', 'late', 'gap', 'break', 'down', 'restart'])
 })
 
 t.test('only faults that a real cluster can show are planned', async t => {
@@ -81,6 +81,36 @@ t.test('only faults that a real cluster can show are planned', async t => {
   const resources = planned(three()).flatMap(({ kind, resource }) => (kind === 'old-list' ? [resource] : []))
   t.strictSame([...new Set(resources)], ['widgets'], 'a consistent list is never old')
   t.strictSame(idsOf(three(), 'leader'), [], 'without a lease there is no leader')
+})
+
+t.test('an answer is lost behind a lagging watch only for a watched kind, and generated names come first', async t => {
+  const ids = idsOf(three(), 'lose-late')
+  t.strictSame([ids[0], ids.length], ['lose-late:create:create:secrets:key-_:1', 4])
+  const runs = three()
+  for (const step of runs.flatMap(({ steps }) => steps)) Object.assign(step, { watched: ['widgets'] })
+  t.strictSame(idsOf(runs, 'lose-late'), [])
+})
+
+t.test('only an update, or a patch with a resource version, can conflict', async t => {
+  const withPatch = (more = {}) =>
+    three().map(run => {
+      Object.assign(run.steps[2].requests[0], { verb: 'patch', ...more })
+      return run
+    })
+  const update = 'conflict:create:update:configmaps:web:1'
+  t.strictSame(idsOf(withPatch(), 'conflict'), [update])
+  t.strictSame(idsOf(withPatch({ versioned: true }), 'conflict'), [update, 'conflict:grow:patch:configmaps:web:1'])
+})
+
+t.test('the first reads of an object fail, and the first after it was written', async t => {
+  const runs = three().map(run => {
+    const [write] = run.steps[2].requests
+    const reads = [-4, -3, -2, 1, 2].map(offset => ({ ...write, verb: 'get', sequence: write.sequence + offset }))
+    Object.assign(run.steps[2], { reads: [...reads, { ...reads[0], verb: 'list', resource: 'secrets', name: '' }] })
+    return run
+  })
+  const get = 'read:grow:get:configmaps:web'
+  t.strictSame(idsOf(runs, 'read'), [`${get}:1`, `${get}:4`, 'read:grow:list:secrets:all:1', `${get}:2`])
 })
 
 t.test('an old list can show a deletion after the object was made again', async t => {

@@ -40,6 +40,8 @@ export interface RecordedRequest extends Asked, Asker {
   readonly granted?: readonly PolicyRule[]
   /** The ID of the fault rule that hit the request. */
   readonly fault?: string
+  /** Set if the body of a patch mentions a `resourceVersion`, which usually makes the patch conditional. */
+  readonly versioned?: true
   /** Set if a create let the server generate the name. */
   readonly generateName?: string
   /** For a list or watch: the requested version, or '' if none was given. */

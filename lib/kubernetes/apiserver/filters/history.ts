@@ -4,6 +4,7 @@
 // which would crowd out all else.
 
 import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'
+import { binaryText } from '../../../runtime/std/index.js'
 import type { PolicyRule } from '../../kinds/index.js'
 import type { User } from '../authentication/user.js'
 import type { Attributes } from '../authorization/authorizer.js'
@@ -147,6 +148,7 @@ class Recording implements HistoryRecord {
       ...(this.committing > 0 && code !== 503 && { uncertain: true }), // 503: the store has said that it took nothing.
       ...this.#notes,
       ...((verb === 'list' || verb === 'watch') && { resourceVersion: query.get('resourceVersion') ?? '' }),
+      ...(verb === 'patch' && !incoming.inside && binaryText(incoming.body).includes('resourceVersion"') && { versioned: true }),
       ...(subresource === 'exec' && { command: query.all('command'), container: query.get('container') ?? '' }),
       tookMs: Math.round(this.#recorder.ctx.nowMs - this.#startMs)
     })

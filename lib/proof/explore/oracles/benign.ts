@@ -72,7 +72,7 @@ function isClaimOfPassingPod({ reading, phase, step, fault }: StepContext, diffe
       .get(difference.key)
       ?.objects.map(object => reading.lifeOf(object)) ?? []
   const isSince = lives.every(life => life?.creation === undefined && (life?.born?.revision ?? 0) > (reading.run.fired?.revision ?? 0))
-  return isSince && (fault === 'old-list' || fault === 'drift' || (fault === 'late' && step.role === 'delete'))
+  return isSince && (fault === 'old-list' || fault === 'drift' || ((fault === 'late' || fault === 'lose-late') && step.role === 'delete'))
 }
 
 /** The reference made it in a step that this run did not see, or it was deleted behind the operator's back when it had served. */

@@ -95,7 +95,8 @@ function excuseOfBrief({ fault, step }: StepContext, lives: readonly Life[], isR
   if (step.role === 'delete') return 'The operator had not seen the deletion yet, and cleaned up when it did.'
   if (isReplacedAnyway && (isPod || fault !== 'late')) return 'The operator could not know that the work was done, so it repeated it.'
   const isGenerated = lives[0]?.key.includes('*') === true
-  return fault === 'lose' && isGenerated ? 'The operator retried a create that had worked, then removed the duplicate.' : undefined
+  const isLost = fault === 'lose' || fault === 'lose-late'
+  return isLost && isGenerated ? 'The operator retried a create that had worked, then removed the duplicate.' : undefined
 }
 
 function doomed({ reading, phase, fault }: StepContext): Symptom[] {

@@ -10,14 +10,16 @@ const panic = /^(?:panic|fatal error): .*|Observed a panic.*|^thread '[^']*' .*p
 /** Matches uncaught exceptions in Python, Node and Java. */
 const uncaught = /^(?:Exception in thread "[^"]*" )?[\w.]*(?:Error|Exception)\b.*/gm
 
-export const crash: Oracle = ({ reference, reading: { run, names }, step, phase }) => {
+export const crash: Oracle = ({ reference, reading: { run, names }, step, phase, fault }) => {
   if (run.plan?.kind === 'restart' && phase !== (step.restart ?? step)) return []
   const symptom = (title: string, said: string | undefined): Symptom[] => {
     const line = said && names.withoutSecrets(said).slice(0, lineLengthMax)
     // Numbers and what is quoted differ from one time to the next.
     const cause = (line ?? 'exit').replace(/^panic: |\[recovered.*|["'{].*|0x\w+|\d+|:/g, '')
     const id = idOf('crash', cause.toLowerCase().slice(0, idLengthMax))
-    return [{ oracle: 'crash', id, rank: 'process', title, line: line ?? title, mayHeal: false }]
+    const isAtStart = fault === 'read' && step.role === 'start' && run.exits.length === 1
+    const excuse = isAtStart ? 'An operator may exit if a read fails at startup. It is restarted.' : undefined
+    return [{ oracle: 'crash', id, rank: 'process', title, line: line ?? title, mayHeal: false, excuse }]
   }
   const exits = run.exits.filter(({ user }) => user !== run.deposed?.user)
   const exit = exits.find(one => one.step === step.name)

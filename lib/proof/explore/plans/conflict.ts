@@ -1,0 +1,18 @@
+// `conflict` plans let someone else change an object just before the operator writes it. They find conflicts that are dropped or retried
+// wrongly. A write without a resource version cannot conflict, so it gets no plan.
+
+import { writeKey } from '../outline.js'
+import { type Planner, plannedWrites } from './draft.js'
+
+export const conflicts: Planner = outline =>
+  plannedWrites(outline)
+    .filter(
+      ({ step, write, isRoutine }) => !isRoutine && outline.steps.some(one => one.name === step && one.versioned.includes(writeKey(write)))
+    )
+    .map(({ phrase, isRoutine: _, ...planned }) => ({
+      ...planned,
+      kind: 'conflict',
+      rank: planned.write.nth === 1 ? 2 : 3,
+      text: `the operator gets a 409 Conflict for ${phrase}, because someone else has just changed the object`,
+      why: 'Users and other controllers write to the same objects at any time.'
+    }))

@@ -1,0 +1,22 @@
+// Dropped conflict: it ignores a conflict, because the other write will trigger a new pass anyway. But it does not watch ConfigMaps, and
+// the new pass that its status triggers finds the generation already handled.
+
+import { ApiError, ask, pathOf, unlessMissing } from '../api.js'
+import { confirm, create, isMended, ownedBy, type Pattern, repair, setStatus } from '../operator.js'
+
+export const pattern: Pattern = {
+  owns: [],
+  async reconcile(database) {
+    await confirm(database)
+    const { name, namespace, generation } = database.metadata
+    if (database.status?.observedGeneration === generation) return
+    const wanted = { metadata: { name, ownerReferences: ownedBy(database) }, data: { config: database.spec.config } }
+    const map = await ask('GET', pathOf('configmaps', namespace, name)).catch(unlessMissing)
+    if (map === undefined) await create(database, 'configmaps', wanted)
+    else
+      await repair('configmaps', map, wanted).catch(error => {
+        if (isMended || !(error instanceof ApiError && error.code === 409)) throw error
+      })
+    await setStatus(database, { observedGeneration: generation })
+  }
+}
