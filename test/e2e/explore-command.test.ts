@@ -121,6 +121,17 @@ t.test('what does not work without a fault is said, with what to try', { skip },
   }
 })
 
+t.test('an upgrade passes if the new version takes over, and has no verdict if the old one does not work', { skip }, async t => {
+  const folder = project(t)
+  const from = (old: string) => explore(folder, 'steps', ...quick, '--plan', 'upgrade:1-*', '--upgrade-from', old, ...operator)
+  const passed = await from(`sh -c 'exec node operator.mjs'`)
+  t.strictSame([passed.code, /1 plan: 1 passed/.test(passed.stdout)], [0, true], passed.stdout)
+  const broken = await from(`sh -c 'echo "no such flag"; exit 1'`)
+  t.equal(broken.code, 2)
+  t.match(broken.stdout.replace(/\s+/g, ' '), 'the old version exits in step start; its last output was: no such flag')
+  t.match(await from('./gone'), { code: 2, stderr: /program \.\/gone not found/ })
+})
+
 t.test('Ctrl-C reports what was found, and leaves no operator', { skip }, async t => {
   const folder = project(t)
   const noted = ['--', 'sh', '-c', `echo $$ >> pids; exec node operator.mjs`]

@@ -6,7 +6,7 @@
 import t from 'tap'
 import { explore } from '../../lib/index.js'
 import { unlessLong } from '../long.js'
-import { commandOf, crds, type Planted, planted, stepsOf, whyMissing } from '../planted/operators.js'
+import { commandOf, crds, oldVersionOf, type Planted, planted, stepsOf, whyMissing } from '../planted/operators.js'
 
 /** These operators retry within a second, and client-go lists again within four. */
 const patienceMs = 8_000
@@ -37,7 +37,15 @@ const tests = chosen.map(operator => {
   const { language, finding } = operator
   const plans = [process.env.PLANS ?? operator.plans]
   const run = (isMended: boolean) =>
-    explore({ steps: stepsOf(operator), crds, command: commandOf(operator, { isMended }), plans, patienceMs, jobs: 3 })
+    explore({
+      steps: stepsOf(operator),
+      crds,
+      command: commandOf(operator, { isMended }),
+      plans,
+      patienceMs,
+      jobs: 3,
+      ...oldVersionOf(operator, isMended)
+    })
 
   return t.test(titleOf(operator), { skip: unlessLong || whyMissing(language), timeout: 0 }, async t => {
     const { findings, text } = await run(false)

@@ -32,6 +32,8 @@ export const planted: readonly Planted[] = [
   { name: 'hopeful-create', language: 'typescript', steps: 'one', plans: 'lose-late:*', finding: 'extra:pod' },
   { name: 'unread-password', language: 'typescript', steps: 'configure', plans: 'read:*', finding: 'renewed:secret' },
   { name: 'dropped-conflict', language: 'typescript', steps: 'configure', plans: 'conflict:*', finding: 'differs:configmap' },
+  { name: 'renamed-child', language: 'typescript', steps: 'configure', plans: 'upgrade:*', finding: 'extra:configmap:default/orders' },
+  { name: 'stamped-pods', language: 'typescript', steps: 'one', plans: 'upgrade:*', finding: 'restarted:pod:default/orders-N' },
   { name: 'deaf-watch', language: 'typescript', steps: 'configure', plans: 'break:*', finding: 'deaf' },
   { name: 'deposed-leader', language: 'typescript', steps: 'configure', plans: 'leader:*', finding: 'two-leaders' },
   { name: 'interrupted-resize', language: 'go', steps: 'expand', plans: 'kill:*', finding: 'differs:persistentvolumeclaim' },
@@ -72,6 +74,10 @@ const programs: Record<Language, () => string[]> = {
   }
 }
 const prepared: Partial<Record<Language, string[]>> = {}
+
+/** The option of `explore` that names the old version, for an operator that has one. */
+export const oldVersionOf = (operator: Planted, isMended: boolean) =>
+  operator.plans.startsWith('upgrade:') ? { upgradeFrom: [...commandOf(operator, { isMended }), '--old'] } : {}
 
 /** The first call for Go builds the program, which may download client-go. */
 export function commandOf({ name, language }: Planted, { isMended = false } = {}): string[] {

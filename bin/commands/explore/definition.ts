@@ -22,6 +22,13 @@ function variables(text: string, before: Readonly<Record<string, string>> = {}):
   return { ...before, [name]: value }
 }
 
+/** Splits at spaces outside quotes. No shell runs the command, so nothing is expanded. */
+function commandLine(text: string): string[] {
+  const word = /(?:[^\s'"]|'[^']*'|"[^"]*")+/g
+  if (filled(text).replace(word, '').trim() !== '') throw new InvalidArgumentError('a command in which every quote is closed')
+  return (text.match(word) ?? []).map(one => one.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'))
+}
+
 const example = `
 Example:
   kabuki explore config/samples --crds config/crd --rbac config/rbac -- \\
@@ -45,6 +52,11 @@ export const define = (command: Command): void =>
     )
     .option('--namespace <name>', 'the operator’s namespace; default: the namespace in its manifests, or default', filled)
     .option('--env <name[=value]>', 'set an environment variable for the operator, which does not inherit yours; repeatable', variables)
+    .option(
+      '--upgrade-from <command>',
+      'the whole command line of its old version, in quotes; adds plans that upgrade from it',
+      commandLine
+    )
     .option('--no-isolate', 'let the operator reach servers other than the API server, even where Linux could block them')
     .optionsGroup('Runs:')
     .option('--for <duration>', 'stop after this long; default: when all plans have run', duration(timerMsMax, 1_000))

@@ -9,7 +9,7 @@ import { asStarted, exitWhenWritten, fail, failureText, write, writeError } from
 import { ExploreProgress } from './progress.js'
 import { readStepsModule } from './steps-module.js'
 
-export interface ExploreFlags extends Pick<ExploreOptions, 'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs'> {
+export interface ExploreFlags extends Pick<ExploreOptions, 'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs' | 'upgradeFrom'> {
   readonly crds?: readonly string[]
   readonly rbac?: readonly string[]
   readonly webhooks?: readonly string[]

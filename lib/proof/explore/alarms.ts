@@ -13,6 +13,7 @@ import { masked } from './oracles/masked.js'
 import { promises } from './oracles/promises.js'
 import { refused, restless } from './oracles/rest.js'
 import { state } from './oracles/state.js'
+import { upgrade } from './oracles/upgrade.js'
 import type { Reading } from './reading.js'
 import { type Reference, readingOf } from './reference.js'
 import type { Phase, RecordedStep, Run } from './run.js'
@@ -20,6 +21,8 @@ import type { State } from './state.js'
 
 /** These oracles compare with the reference, so they skip steps that the operator was prevented from seeing. */
 const oracles: readonly Oracle[] = [state, masked, counts, commands, deaf, drift, restless, refused]
+/** A new version may create, delete and run what it needs for a migration, so its takeover is not judged by counts. */
+const takeoverOracles: readonly Oracle[] = [state, masked, upgrade, restless]
 const ofAnyStep: readonly Oracle[] = [crash, leader, promises]
 
 export interface Alarm {
@@ -38,10 +41,12 @@ export interface Alarm {
 export function alarmsOf(reference: Reference, run: Run, control?: Run): Alarm[] {
   const alarms: Alarm[] = []
   for (const step of run.steps)
-    for (const phase of run.plan?.kind === 'restart' && step.restart !== undefined ? [step, step.restart] : [step]) {
+    for (const phase of judgedPhases(run, step)) {
       const context = contextOf(reference, run, step, phase, control)
       if (context === undefined) continue
-      const symptoms = [...(step.isUnseen ? [] : oracles), ...ofAnyStep].flatMap(oracle => oracle(context)).sort(byRank)
+      const symptoms = [...(step.isUnseen ? [] : isTakeover(context) ? takeoverOracles : oracles), ...ofAnyStep]
+        .flatMap(oracle => oracle(context))
+        .sort(byRank)
       const byExcuse = new Map<string | undefined, Symptom[]>()
       // What excuses the cause excuses all that follows from it.
       const ofCause = symptoms[0]?.rank === 'deaf' ? symptoms[0].excuse : undefined
@@ -56,6 +61,16 @@ export function alarmsOf(reference: Reference, run: Run, control?: Run): Alarm[]
   return alarms
 }
 
+/** The reference says nothing about what an old version does, so an upgrade is judged only from the takeover on. */
+function judgedPhases({ plan, steps }: Run, step: RecordedStep): Phase[] {
+  const restart = step.restart === undefined ? [] : [step.restart]
+  if (plan?.kind !== 'upgrade') return plan?.kind === 'restart' ? [step, ...restart] : [step]
+  if (step.name === plan.step) return restart
+  return steps.slice(0, steps.indexOf(step)).some(({ name }) => name === plan.step) ? [step] : []
+}
+
+const isTakeover = ({ fault, isStepOfFault }: StepContext): boolean => fault === 'upgrade' && isStepOfFault
+
 /** Whether the last step so far matches the reference, with nothing left to wait for. Past mistakes, such as a deletion, are ignored. */
 export function isExpected(reference: Reference, run: Run): boolean {
   const step = run.steps.at(-1)
@@ -65,7 +80,8 @@ export function isExpected(reference: Reference, run: Run): boolean {
 export function isRight(reference: Reference, run: Run, step: RecordedStep, phase: Phase): boolean {
   const context = contextOf(reference, run, step, phase, undefined)
   if (context === undefined) return true
-  const open = [...state(context), ...[masked, counts, commands].flatMap(oracle => oracle(context)).filter(({ mayHeal }) => mayHeal)]
+  const others = isTakeover(context) ? [masked] : [masked, counts, commands]
+  const open = [...state(context), ...others.flatMap(oracle => oracle(context)).filter(({ mayHeal }) => mayHeal)]
   return open.every(({ excuse }) => excuse !== undefined)
 }
 
@@ -106,6 +122,7 @@ function alarmOf({ step, phase, fault }: StepContext, symptoms: [Symptom, ...Sym
   const [{ oracle, id, title, rank, excuse }] = symptoms
   const alarm = { oracle, key: id, title, step: step.name, symptoms, isNote: excuse !== undefined, isBeforeFault: fault === undefined }
   if (phase === step || ranks.indexOf(rank) <= ranks.indexOf('deaf')) return alarm
+  if (fault === 'upgrade') return { ...alarm, oracle: 'upgrade', title: `After the upgrade, ${title}` }
   return { ...alarm, oracle: 'restart', title: `Restarting the idle operator changes the state: ${title}` }
 }
 

@@ -163,7 +163,8 @@ function describe(
   const all = [...new Set(alarm.symptoms.map(({ line }) => line))]
   const harm = alarm.symptoms.slice(0, linesMax).reduce<string | undefined>((found, symptom) => found ?? symptom.harm?.(), undefined)
   const step = run.steps.find(({ name }) => name === alarm.step)
-  const restart = run.plan?.kind !== 'restart' && !alarm.isNote && step?.restart
+  const isRestartOfPlan = run.plan?.kind === 'restart' || (run.plan?.kind === 'upgrade' && run.plan.step === alarm.step)
+  const restart = !isRestartOfPlan && !alarm.isNote && step?.restart
   const plans = new Set(group.flatMap(one => (one.alarm.isBeforeFault || one.run.plan === undefined ? [] : [one.run.plan.id])))
   return {
     id: alarm.key,

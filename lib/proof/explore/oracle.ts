@@ -44,6 +44,7 @@ export type OracleName =
   | 'left-over'
   | 'state'
   | 'restart'
+  | 'upgrade'
   | 'counts'
   | 'commands'
   | 'restless'

@@ -11,6 +11,8 @@ export interface Outline {
   readonly steps: readonly StepOutline[]
   /** The operator takes a Lease before it acts. */
   readonly isElected: boolean
+  /** The user has also given the operator's old version. */
+  readonly hasOldVersion?: boolean
 }
 
 /** Resources are named as in RBAC. */

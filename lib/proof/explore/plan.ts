@@ -15,6 +15,7 @@ export type PlanKind =
   | 'leader'
   | 'drift'
   | 'restart'
+  | 'upgrade'
 
 export interface Plan {
   /** The same in every exploration of the same steps, and safe in a shell: `kill:create:update:configmaps:web-conf:1`. */

@@ -17,9 +17,11 @@ import { oldLists } from './plans/old-list.js'
 import { failedReads } from './plans/read.js'
 import { refusals } from './plans/refuse.js'
 import { restarts } from './plans/restart.js'
+import { upgrades } from './plans/upgrade.js'
 
 const planners: readonly Planner[] = [
   secondLeaders, // These wait for a lease to expire, which costs nothing while other plans run.
+  upgrades,
   kills,
   oldLists,
   lostAnswers,
@@ -65,9 +67,9 @@ export function plansOf(outline: Outline, { allGoOn = false } = {}): Plan[] {
 function withLastStep({ steps }: Outline, plan: Plan, isLikely: boolean): Plan {
   const next = steps.findIndex(({ name }) => name === plan.step) + (plan.skips ? 2 : 1)
   // What a new process has forgotten may be missed only when the objects are deleted.
-  const last = plan.kind === 'restart' ? Math.max(next, steps.length - 2) : next
+  const last = plan.kind === 'restart' || plan.kind === 'upgrade' ? Math.max(next, steps.length - 2) : next
   // After a kill the memory is as after a restart, which has plans of its own.
-  const goesOn = plan.kind !== 'kill' && (isLikely || ['restart', 'break', 'gap'].includes(plan.kind))
+  const goesOn = plan.kind !== 'kill' && (isLikely || ['restart', 'upgrade', 'break', 'gap'].includes(plan.kind))
   const step = goesOn ? steps[last] : undefined
   return step === undefined ? plan : { ...plan, lastStep: step.name }
 }

@@ -50,7 +50,7 @@ export interface RecordedStep extends Phase {
   readonly kept?: readonly string[]
   /** The error, if the API kept rejecting the step until the patience expired. */
   readonly refusal?: string
-  /** What happened after the idle operator was restarted. Set in `restart` plans, and after a step that ended in a wrong state. */
+  /** What happened after the idle operator was restarted. Set in `restart` and `upgrade` plans, and after a wrong state. */
   readonly restart?: Phase
 }
 

@@ -104,17 +104,17 @@ class Explorer {
 
   async #search(learned: Learned, isAlone: boolean, checksLateWrites: boolean): Promise<LateWrite | undefined> {
     const { options } = this.#setting
-    const plans = plansFor(learned.reference, options.plans).filter(({ kind }) => kind !== 'leader' || !isAlone)
+    const plans = plansFor(learned.reference, options).filter(({ kind }) => kind !== 'leader' || !isAlone)
     options.onProgress?.({ type: 'planned', plans: plans.length, reference: learned.reference })
     this.search = new Search(this.#setting, learned, plans)
     return options.isListOnly ? undefined : this.search.runAll(checksLateWrites)
   }
 }
 
-function plansFor(reference: Reference, patterns: readonly string[] | undefined): readonly Plan[] {
+function plansFor(reference: Reference, { plans: patterns, upgradeFrom }: SearchOptions): readonly Plan[] {
   const plansBy = (runs: readonly Run[]): Plan[] =>
     plansOf(
-      outlineOf(runs, (run, name) => plainName(reference, run, name)),
+      { ...outlineOf(runs, (run, name) => plainName(reference, run, name)), hasOldVersion: upgradeFrom !== undefined },
       { allGoOn: patterns !== undefined }
     )
   const plans = plansBy(reference.runs)

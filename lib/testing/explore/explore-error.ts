@@ -3,7 +3,16 @@
 import { stripVTControlCharacters } from 'node:util'
 import { fitted } from '../../runtime/std/index.js'
 
-type Reason = 'not-started' | 'exited' | 'never-writes' | 'step-refused' | 'unknown-kind' | 'restless' | 'disagree' | 'no-such-plan'
+type Reason =
+  | 'not-started'
+  | 'exited'
+  | 'never-writes'
+  | 'step-refused'
+  | 'unknown-kind'
+  | 'restless'
+  | 'disagree'
+  | 'no-such-plan'
+  | 'old-version'
 
 const firstLinesMax = 3
 const linesMax = 12
@@ -23,6 +32,12 @@ export class ExploreError extends Error {
     this.advice = advice
     this.output = excerptOf(log)
   }
+}
+
+/** Puts an error on one line, with the last thing that the operator printed. */
+export function explained(error: unknown): string {
+  const last = error instanceof ExploreError ? lastLines(error.output, 1) : ''
+  return `${(error as Error).message}${last && `; its last output was: ${last}`}`
 }
 
 export const lastLines = (log: string, count = linesMax): string => log.slice(-charactersMax).trimEnd().split('\n').slice(-count).join('\n')

@@ -23,6 +23,8 @@ export interface ExploreOptions
     Pick<CheckOptions, 'always' | 'eventually'> {
   /** The command that starts the operator, in the form that `cluster.run` takes. */
   readonly command: readonly string[]
+  /** The command that starts the operator's old version. It adds plans in which `command` takes over from that version. */
+  readonly upgradeFrom?: readonly string[]
   readonly steps: ExploreStep | readonly ExploreStep[]
   /** Creates whatever must exist before the operator starts. It is called once for each cluster. */
   setup?(cluster: RunningCluster): unknown
@@ -57,7 +59,7 @@ export interface CommandLine {
 const acceptBytesMax = 1 << 20
 const optionNames = [
   ...['command', 'steps', 'crds', 'rbac', 'webhooks', 'namespace', 'env', 'isolate', 'setup', 'cluster', 'always', 'eventually', 'ignore'],
-  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal']
+  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom']
 ]
 
 export async function explore(options: ExploreOptions): Promise<ExploreReport> {
@@ -88,6 +90,7 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
   const program: RunOptions = Object.fromEntries(Object.entries(named).filter(([, value]) => value !== undefined))
   // Report bad input before a cluster starts.
   readCommand(rest.command, program)
+  if (rest.upgradeFrom !== undefined) readCommand(rest.upgradeFrom, program)
   readInstallation(program)
   if (out !== undefined) prepareFolder(out)
   const exploration = await exploreWith({

@@ -9,6 +9,7 @@ import { conflict, failRead, loseLate } from './request-faults.js'
 import { foreground, type Runner } from './runner.js'
 import { deleteIfThere } from './script.js'
 import { waitUntilIdle } from './step-waits.js'
+import { upgrade } from './upgrade.js'
 import { waitUntilQuiet } from './wait.js'
 
 type RunFault = (runner: Runner, plan: Plan) => Promise<unknown>
@@ -27,7 +28,8 @@ export const faults: Readonly<Record<PlanKind, RunFault>> = {
   'old-list': oldList,
   leader,
   drift,
-  restart
+  restart,
+  upgrade
 }
 
 /** Leases last 15 s by default, and 137 s on OpenShift. */

@@ -14,6 +14,7 @@ export type Step =
 export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually'> {
   readonly steps: readonly Step[]
   readonly command: readonly string[]
+  readonly upgradeFrom?: readonly string[]
   readonly program?: RunOptions
   readonly cluster?: StartOptions
   /** Called once for each cluster, before the operator starts. What it creates is never deleted. */

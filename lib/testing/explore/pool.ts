@@ -1,6 +1,7 @@
 // Executes runs in parallel, each on its own cluster, most urgent first. Clusters are started on demand.
 
 import { Rights, type RightsReport } from '../../proof/explore/index.js'
+import { ExploreError } from './explore-error.js'
 import type { SearchOptions } from './options.js'
 import type { RunSpec } from './run-record.js'
 import { type RunResult, Worker } from './worker.js'
@@ -80,7 +81,8 @@ export class Pool {
         // After an internal failure, the cluster's state is unknown.
         if (worker !== undefined && !job.signal.aborted) worker.isSpent = true
         // A failure before any run has finished means bad input. A later one is usually a timeout on an overloaded machine.
-        if (this.#hasRun && !job.signal.aborted && ++job.failures < failuresMax) this.#queues.first.push(job)
+        if (this.#hasRun && !(error instanceof ExploreError) && !job.signal.aborted && ++job.failures < failuresMax)
+          this.#queues.first.push(job)
         else job.reject(error)
       }
       if (worker?.isSpent !== true) continue

@@ -89,9 +89,9 @@ export class RunRecord {
     return unmet.filter(({ guarantee }) => this.#spec.reference?.runs.every(run => isKept(run, guarantee)))
   }
 
-  noteBroken(unmet: readonly Violation[]): void {
+  noteBroken(unmet: readonly Violation[], step = this.step.name): void {
     for (const broken of [...this.#recorder.past.broken, ...unmet])
-      if (!this.#broken.has(broken.guarantee)) this.#broken.set(broken.guarantee, { ...broken, step: this.step.name })
+      if (!this.#broken.has(broken.guarantee)) this.#broken.set(broken.guarantee, { ...broken, step })
   }
 
   endStep(isUnseen: boolean, unwatched: readonly string[] = []): void {

@@ -20,6 +20,8 @@ export interface RunEnvironment {
   readonly options: SearchOptions
   /** Returns a second operator process, not yet started. */
   standby(): Promise<Program>
+  /** Returns the operator's old version, not yet started. */
+  oldVersion(): Promise<Program>
 }
 
 /** All resources except those that change no matter what the operator does. */

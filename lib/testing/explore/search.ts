@@ -2,6 +2,7 @@
 // than the reference waited, the reference is wrong, and the search stops so that it can be learned again.
 
 import { alarmsOf, type Finding, type Plan, type PlanKind, patienceFor, type Run, usualTimerMsMax } from '../../proof/explore/index.js'
+import { explained } from './explore-error.js'
 import type { LateWrite, Learned } from './learning.js'
 import type { PlanResult, SearchOptions } from './options.js'
 import type { Pool, Urgency } from './pool.js'
@@ -120,7 +121,7 @@ export class Search implements TrialRunner {
   }
 
   #failed(plan: Plan, error: unknown): void {
-    if (!this.#signal.aborted) this.#results.set(plan, { plan, outcome: 'undecided', ms: 0, why: (error as Error).message })
+    if (!this.#signal.aborted) this.#results.set(plan, { plan, outcome: 'undecided', ms: 0, why: explained(error) })
   }
 
   async #runWithoutFault(): Promise<void> {

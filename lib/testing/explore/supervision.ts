@@ -40,6 +40,11 @@ export class Supervision {
     return this.#leader
   }
 
+  /** Chooses the program that the next `start()` runs. */
+  set leader(program: Program) {
+    this.#leader = program
+  }
+
   get log(): string {
     const programs = [...this.#programs.keys()]
     return programs.map(({ user, log }) => (programs.length === 1 ? log : `--- ${user}\n${log}`)).join('')

@@ -38,6 +38,7 @@ export class Worker implements RunEnvironment {
   isSpent = false
   readonly #baseline: Baseline
   #standby: Program | undefined
+  #old: Program | undefined
 
   private constructor(cluster: RunningCluster, operator: Program, options: SearchOptions, baseline: Baseline) {
     this.cluster = cluster
@@ -67,6 +68,11 @@ export class Worker implements RunEnvironment {
     return this.#standby
   }
 
+  async oldVersion(): Promise<Program> {
+    this.#old ??= await this.operator.replica({ start: false, command: this.options.upgradeFrom as readonly string[] })
+    return this.#old
+  }
+
   async run(spec: RunSpec, signal: AbortSignal): Promise<RunResult> {
     const since = await this.cluster.reset({ clock: true, faults: true })
     const recorder = new Recorder(this.cluster, this.operator.group, this.#baseline, since, this.options.always)
@@ -75,10 +81,11 @@ export class Worker implements RunEnvironment {
       await runner.putWatchesAhead()
       await runSteps(runner, spec)
       const fixedPorts = spec.reference === undefined ? this.operator.fixedPorts() : []
-      return { run: runner.run, asked: recorder.asked, lateWrites: runner.lateWrites, fixedPorts }
+      const asked = recorder.asked.filter(({ user }) => user !== this.#old?.user)
+      return { run: runner.run, asked, lateWrites: runner.lateWrites, fixedPorts }
     } finally {
       this.isSpent = runner.record.isApplying
-      await Promise.all([this.operator.kill(), this.#standby?.kill()])
+      await Promise.all([this.operator.kill(), this.#standby?.kill(), this.#old?.kill()])
     }
   }
 
@@ -105,7 +112,8 @@ async function runSteps(runner: Runner, { plan }: RunSpec): Promise<void> {
     await runner.begin()
     await runner.finish()
   }
-  while (runner.next !== undefined && runner.next !== plan?.step) await runNext()
+  // An upgrade runs the earlier steps itself.
+  while (plan?.kind !== 'upgrade' && runner.next !== undefined && runner.next !== plan?.step) await runNext()
   if (plan === undefined || runner.next === undefined) return
   await faults[plan.kind](runner, plan)
   if (runner.record.fired === undefined || plan.lastStep === undefined) return

@@ -33,6 +33,8 @@ export interface Template {
   readonly words: readonly string[]
   readonly env: Readonly<Record<string, string>>
   readonly cwd: string
+  /** Validates another command, and returns its words. */
+  wordsOf(command: readonly string[]): readonly string[]
   readonly group: string
   readonly namespace: string
   readonly roles: readonly BoundRole[] | undefined
@@ -176,11 +178,15 @@ export class Program {
     return this.#template.freeLeases(this.user)
   }
 
-  /** Runs another copy of the command, with the same permissions and webhooks but its own user, ports and folder. */
-  async replica(options: ReplicaOptions = {}): Promise<Program> {
+  /**
+   * Runs another copy of the command, with the same permissions and webhooks but its own user, ports and folder. With `command`, the copy
+   * runs that instead, such as another version of the program.
+   */
+  async replica(options: ReplicaOptions & { readonly command?: readonly string[] } = {}): Promise<Program> {
     this.#refuseIfStopped()
-    checkOptions('replica', options, replicaOptionTypes)
-    return Program.of(this.#template, options)
+    checkOptions('replica', options, { ...replicaOptionTypes, command: undefined })
+    const template = this.#template
+    return Program.of(options.command === undefined ? template : { ...template, words: template.wordsOf(options.command) }, options)
   }
 
   /** Returns the host ports that the program listens on and that a second copy could not use. Works only on Linux. */

@@ -61,6 +61,7 @@ export async function run(host: ProgramHost, command: readonly string[], options
         ...{ words, cwd, group, namespace, roles, webhooks, skipped, relay, identity },
         env: { PATH: process.env.PATH ?? '', ...installation.env, ...options.env },
         files: Object.fromEntries(certificateFolders.flatMap(folder => certificates.map(([name, text]) => [`${folder}/${name}`, text]))),
+        wordsOf: other => readCommand(other, { ...options, cwd }).words,
         programs: host.programs,
         network: async () => (options.isolate === true ? ownNetwork(Number(new URL(host.api).port), relay !== undefined) : hostNetwork),
         freeLeases: async user => freeLeases(client, user, await host.leaseWriters())

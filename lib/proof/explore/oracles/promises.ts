@@ -3,8 +3,8 @@
 import { idOf, type Oracle } from '../oracle.js'
 import type { Run } from '../run.js'
 
-export const promises: Oracle = ({ reference, reading: { run, names }, step, phase }) => {
-  if (phase !== step) return []
+export const promises: Oracle = ({ reference, reading: { run, names }, step, phase, fault }) => {
+  if (phase !== step && fault !== 'upgrade') return []
   const breaks = (other: Run, promise: string): boolean => other.broken.some(({ guarantee }) => guarantee === promise)
   // What the reference breaks too is reported of the reference, and must not hide what a fault does.
   const isNews = (promise: string): boolean => run.plan === undefined || !reference.runs.every(other => breaks(other, promise))

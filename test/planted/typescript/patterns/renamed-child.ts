@@ -1,0 +1,18 @@
+// Renamed child: the new version gives the ConfigMap another name, and leaves the one that the old version created. The twin removes it.
+// With `--old`, this is the old version.
+
+import { cached, confirm, ensure, isMended, type Pattern, remove, setStatus } from '../operator.js'
+
+const isOld = process.argv.includes('--old')
+
+export const pattern: Pattern = {
+  owns: ['configmaps'],
+  async reconcile(database) {
+    await confirm(database)
+    const { name, generation } = database.metadata
+    await ensure(database, 'configmaps', { metadata: { name: isOld ? name : `${name}-config` }, data: { config: database.spec.config } })
+    const former = isMended && !isOld ? cached(database, 'configmaps', name) : undefined
+    if (former !== undefined) await remove('configmaps', former)
+    await setStatus(database, { observedGeneration: generation })
+  }
+}
