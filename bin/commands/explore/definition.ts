@@ -76,6 +76,7 @@ export const define = (command: Command): void =>
     .optionsGroup('Report:')
     .option('--ignore <pattern>', 'ignore a difference, such as "Widget * .status.retries"; repeatable', repeated(filled))
     .option('--accept <file>', 'a file of finding ids, one per line, that do not fail the run', filePath)
+    .option('--show-unused', 'list the permissions from --rbac that the operator did not use')
     .option('--out <directory>', 'where to save each finding’s log and trace', filePath, '.kabuki/explore')
     .option('--junit <file>', 'also write the report as JUnit XML', filePath)
     .addOption(output())

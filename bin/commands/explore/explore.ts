@@ -21,6 +21,7 @@ export interface ExploreFlags extends Pick<ExploreOptions, 'namespace' | 'env' |
   readonly nodes?: number
   readonly kubernetesVersion?: string
   readonly runtime?: 'simulated' | 'stand-in' | 'runc'
+  readonly showUnused?: boolean
   readonly junit?: string
   readonly output: 'text' | 'json'
 }
@@ -41,15 +42,15 @@ export async function runExploration(operands: readonly string[], flags: Explore
     report = refusedReport(refusalOf(failureText(error)), 0)
   }
   progress.end()
-  tell(report, flags.output, junit)
+  tell(report, flags, junit)
   exitWhenWritten() // A steps module may keep the process alive.
 }
 
-function tell(report: Report, output: ExploreFlags['output'], junit: string | undefined): void {
+function tell(report: Report, { output, showUnused = false }: ExploreFlags, junit: string | undefined): void {
   process.exitCode = exitCodes[report.result]
   if (output === 'json') write(`${JSON.stringify(report, null, 2)}\n`)
   if (report.error !== undefined) writeError(`${reportText(report)}\n`)
-  else if (output === 'text') write(`${reportText(report)}\n`)
+  else if (output === 'text') write(`${reportText(report, { listsUnused: showUnused })}\n`)
   try {
     if (junit !== undefined) writeFileSync(junit, junitOf(report))
   } catch (error) {
@@ -78,6 +79,7 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
     list: _,
     junit: __,
     output: ___,
+    showUnused: ____,
     ...alike
   } = flags
   const { operator: command } = typed()

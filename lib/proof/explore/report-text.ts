@@ -1,4 +1,4 @@
-// Formats a report as text, 80 columns wide. The most important part comes last, where a terminal or a CI log shows it.
+// Formats a report as text, 80 columns wide. Findings come first, and the verdict last.
 //
 // Ids, paths and commands are never wrapped, so they can be pasted. User-supplied text never starts a line.
 
@@ -9,21 +9,21 @@ const width = 80
 const labelWidth = 11
 const listedMax = 20
 
-export function reportText(report: Report): string {
+export function reportText(report: Report, { listsUnused = false } = {}): string {
   if (report.error !== undefined) return refusalText(report.error)
   const { findings, unconfirmed, notes, accepted, notFound, plans, ended } = report
   const sections = [
-    learntLines(report),
-    ended === 'listed' ? ['Plans, in the order they run', ...plans.map(({ id }) => `  ${id}`)] : [],
-    ...rightsSections(report),
-    list('Plans whose fault did not fire', idsOf(plans, 'not-fired')),
-    list('Undecided plans', plans.filter(({ outcome }) => outcome === 'undecided').map(withReason)),
+    ...findings.map((finding, at) => findingLines(`FINDING ${at + 1}`, finding)),
+    ...unconfirmed.map(finding => findingLines('UNCONFIRMED', finding)),
+    findings.some(({ trace }) => trace !== undefined) ? ['`kabuki playground FILE` shows a trace in your browser.'] : [],
     ...notes.map(noteLines),
     list('Accepted findings', idsIn(accepted)),
     list('Accepted, but no longer found', notFound),
-    ...unconfirmed.map(finding => findingLines('UNCONFIRMED', finding)),
-    ...findings.map((finding, at) => findingLines(`FINDING ${at + 1}`, finding)),
-    findings.some(({ trace }) => trace !== undefined) ? ['`kabuki playground FILE` shows a trace in your browser.'] : [],
+    learntLines(report),
+    ended === 'listed' ? ['Plans, in the order they run', ...plans.map(({ id }) => `  ${id}`)] : [],
+    rightsLines(report, listsUnused),
+    list('Plans whose fault did not fire', idsOf(plans, 'not-fired')),
+    list('Undecided plans', plans.filter(({ outcome }) => outcome === 'undecided').map(withReason)),
     summaryLines(report)
   ]
   return printable(sections.flatMap(lines => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n'))
@@ -39,10 +39,10 @@ const label = (name: string): string => `  ${name}`.padEnd(labelWidth)
 const field = (name: string, text: string | undefined): string[] => (text === undefined ? [] : hanging(label(name), text))
 const unbroken = (name: string, text: string | undefined): string[] => (text === undefined ? [] : [`${label(name)}${text}`])
 
-function list(heading: string, items: readonly string[]): string[] {
+function list(heading: string, items: readonly string[], max = listedMax): string[] {
   if (items.length === 0) return []
-  const more = items.length > listedMax ? [`  and ${items.length - listedMax} more (see -o json)`] : []
-  return [heading, ...items.slice(0, listedMax).flatMap(item => hanging('  ', item, 4)), ...more]
+  const more = items.length > max ? [`  and ${items.length - max} more (see -o json)`] : []
+  return [heading, ...items.slice(0, max).flatMap(item => hanging('  ', item, 4)), ...more]
 }
 
 const idsIn = (things: readonly { readonly id: string }[]): string[] => things.map(({ id }) => id)
@@ -57,15 +57,18 @@ function learntLines({ steps, references, masks }: Report): string[] {
   return [listed('Steps: ', steps, width), ...masked]
 }
 
-function rightsSections({ rights, plans }: Report): string[][] {
+function rightsLines({ rights, plans }: Report, listsUnused: boolean): string[] {
   if (rights === undefined) return []
   const lacked = rights.lacked.map(({ verb, resource, namespace, plan }) => {
     return `${verb} ${resource}${namespace === '' ? '' : ` in ${namespace}`}, ${plan === undefined ? 'with no fault' : `in plan ${plan}`}`
   })
   const unused = rights.unused.map(({ role, resource, verbs }) => `${role}: ${verbs.join(', ')} ${resource}`)
+  const count = rights.unused.reduce((sum, { verbs }) => sum + verbs.length, 0)
+  const heading = `Unused permissions${plans.some(({ outcome }) => outcome === 'not-played') ? ' in the plans that ran' : ''}`
+  const unusedLines = listsUnused ? list(heading, unused, unused.length) : [`${heading}: ${count} (see --show-unused).`]
   return [
-    lacked.length === 0 ? ['The operator had all the permissions it needed.'] : list('Missing permissions', lacked),
-    list(`Unused permissions${plans.some(({ outcome }) => outcome === 'not-played') ? ' in the plans that ran' : ''}`, unused)
+    ...(lacked.length === 0 ? ['The operator had all the permissions it needed.'] : list('Missing permissions', lacked)),
+    ...(count === 0 ? [] : unusedLines)
   ]
 }
 

@@ -71,6 +71,14 @@ t.test('the text says which kinds of fault were left out', async t => {
   t.notMatch(reportText(report({ plans }, { asked: 'list' })), 'Not run')
 })
 
+t.test('findings come first, and unused permissions take one line unless they are asked for', async t => {
+  const unused = Array.from({ length: 30 }, (_, at) => ({ role: 'manager', resource: `things${at}`, verbs: ['get', 'list'] }))
+  const failed = report({ findings: [finding({ verdict: 'note' }), finding()], rights: { lacked: [], unused } })
+  t.match(reportText(failed), /^FINDING 1 .*\nUnused permissions: 60 \(see --show-unused\)\.\n\n/s)
+  t.notMatch(reportText(failed), 'things')
+  t.equal(reportText(failed, { listsUnused: true }).match(/manager: get, list things/g).length, 30)
+})
+
 t.test('a finding is accepted by any of its ids, and only a whole exploration misses one', async t => {
   const accepted = ['missing:y', 'gone']
   const whole = report({ findings: [finding()] }, { accepted })
