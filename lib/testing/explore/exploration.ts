@@ -10,6 +10,7 @@ import { canIsolate } from '../run/namespaces.js'
 import { ExploreError } from './explore-error.js'
 import { type LateWrite, type Learned, learnFrom, probe } from './learning.js'
 import type { Exploration, SearchOptions } from './options.js'
+import { overloadText } from './overload.js'
 import { Pool } from './pool.js'
 import { marginMs, Search, type Setting } from './search.js'
 
@@ -39,6 +40,9 @@ export async function exploreWith(given: SearchOptions): Promise<Exploration> {
     notices.push(text)
     options.onProgress?.({ type: 'notice', text })
   }
+  pool.notice = notice
+  const overload = overloadText()
+  if (overload !== undefined) notice(`${overload} This run will be slow.`)
   const explorer = new Explorer({ pool, options, signal, patienceMs, notice, deadlineMs: beganMs + forMs })
   let ended: Exploration['ended'] = 'done'
   try {

@@ -13,6 +13,7 @@ type Reason =
   | 'disagree'
   | 'no-such-plan'
   | 'old-version'
+  | 'overloaded'
 
 const firstLinesMax = 3
 const linesMax = 12

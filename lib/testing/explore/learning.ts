@@ -4,6 +4,7 @@ import { isBackground, isBlind, learn, type Reference, type Run, resourceOf, spl
 import { formatDuration } from '../../runtime/std/index.js'
 import { ExploreError } from './explore-error.js'
 import type { SearchOptions } from './options.js'
+import { overloadText } from './overload.js'
 import type { Pool } from './pool.js'
 import { hasActed, type RunSpec } from './run-record.js'
 import { lateWritesMax } from './step-waits.js'
@@ -125,7 +126,8 @@ function failureOf({ run, asked }: RunResult): ExploreError | undefined {
   if (exit !== undefined) {
     const how = exit.signal === null ? `with code ${exit.code}` : `on ${exit.signal}`
     const [reason, when] = exit.step === 'start' ? (['not-started', 'at startup'] as const) : (['exited', `in step ${exit.step}`] as const)
-    return new ExploreError(reason, `the operator exited ${how} ${when}, with no fault injected`, adviceOn(run, asked), log)
+    const lostLease = /leader ?election lost/i.test(log) ? overloadText() : undefined
+    return new ExploreError(reason, `the operator exited ${how} ${when}, with no fault injected`, lostLease ?? adviceOn(run, asked), log)
   }
   if (asked.length === 0) return new ExploreError('not-started', 'the operator is running but sends no API requests', connectAdvice, log)
   if (last?.refusal !== undefined) {
@@ -169,6 +171,6 @@ function deniedAdvice(asked: RunResult['asked']): string | undefined {
 
 function restAdvice({ steps }: Run): string {
   const write = steps.at(-1)?.requests.findLast(({ changed }) => changed)
-  if (write === undefined) return 'The operator writes nothing, but either it keeps a CPU busy or the machine is overloaded.'
+  if (write === undefined) return overloadText() ?? 'The operator writes nothing, but it keeps a CPU busy.'
   return `It keeps changing ${write.resource} ${write.name}. Fix the loop, or pass the field to --ignore if this is intended.`
 }

@@ -1,8 +1,11 @@
 // Executes runs in parallel, each on its own cluster, most urgent first. Clusters are started on demand.
+//
+// A run that fails because of kabuki is repeated on a new cluster, and fewer run in parallel if the machine is overloaded.
 
 import { Rights, type RightsReport } from '../../proof/explore/index.js'
 import { ExploreError } from './explore-error.js'
 import type { SearchOptions } from './options.js'
+import { isOwnFailure, overloadText, ownFailure } from './overload.js'
 import type { RunSpec } from './run-record.js'
 import { type RunResult, Worker } from './worker.js'
 
@@ -17,19 +20,21 @@ interface Job {
   reject(error: unknown): void
 }
 
-const failuresMax = 3
+const failuresMax = 4
 const longWaitMs = 10_000
 
 export class Pool {
   size: number
   /** Extra runs allowed while most runs wait for the operator's timers. A new cluster starts slowly, so it does not pay off sooner. */
   spare: number
+  notice: (text: string) => void = () => undefined
   readonly #options: SearchOptions
   readonly #queues: Record<Urgency, Job[]> = { first: [], 'in-turn': [], last: [] }
   readonly #idle: Worker[] = []
   readonly #working = new Set<Promise<void>>()
   readonly #rights = new Rights()
   #hasRun = false
+  #retries = 0
   #patient = 0
   #roles: Worker['operator']['roles']
 
@@ -80,10 +85,7 @@ export class Pool {
       } catch (error) {
         // After an internal failure, the cluster's state is unknown.
         if (worker !== undefined && !job.signal.aborted) worker.isSpent = true
-        // A failure before any run has finished means bad input. A later one is usually a timeout on an overloaded machine.
-        if (this.#hasRun && !(error instanceof ExploreError) && !job.signal.aborted && ++job.failures < failuresMax)
-          this.#queues.first.push(job)
-        else job.reject(error)
+        this.#failed(job, error)
       }
       if (worker?.isSpent !== true) continue
       await worker.stop()
@@ -91,6 +93,22 @@ export class Pool {
     }
     if (worker !== undefined) this.#idle.push(worker)
     leave()
+  }
+
+  /** An unknown error means bad input only as long as the same input has never worked. */
+  #failed(job: Job, error: unknown): void {
+    const isOwn = !job.signal.aborted && !(error instanceof ExploreError) && (isOwnFailure(error) || this.#hasRun)
+    if (!isOwn) job.reject(error)
+    else if (++job.failures >= failuresMax) job.reject(isOwnFailure(error) ? ownFailure(error, job.failures) : error)
+    else {
+      const overload = overloadText()
+      if (overload !== undefined) {
+        this.size = Math.ceil(this.size * 0.75)
+        this.spare = 0
+      }
+      if (this.#retries++ === 0) this.notice(`A run is repeated because kabuki's own cluster failed. ${overload ?? ''}`.trim())
+      this.#queues.first.push(job)
+    }
   }
 
   async #runOn(worker: Worker, job: Job): Promise<RunResult> {

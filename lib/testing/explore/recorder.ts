@@ -9,6 +9,7 @@ import { type Change, isBackground, type Phase, resourceOf } from '../../proof/e
 import { type CheckOptions, changesOf } from '../check.js'
 import type { KubernetesObject } from '../client.js'
 import type { RunningCluster } from '../start-cluster.js'
+import { isOwnFailure } from './overload.js'
 
 /** The state that `reset()` restores. */
 export type Baseline = readonly StoredChange<KubernetesObject>[]
@@ -20,14 +21,22 @@ export interface Position {
 }
 
 const answerTimeoutMs = 60_000
+const pastTriesMax = 3
 const background = /^\/registry\/(leases|events)\//
 const reads = ['get', 'list', 'watch']
 const switchingProtocols = 101
 /** The limit for one step. An operator that polls never stops reading. */
 const readsMax = 500
 
-const pastOf = (cluster: RunningCluster, after?: number): Promise<PastReply> =>
-  callControl(controlSocketPath(cluster.dataDir), { method: 'past', params: { after } }, answerTimeoutMs) as Promise<PastReply>
+/** A starved store misses the deadline for this read, and asking again is cheaper than repeating the run. */
+function pastOf(cluster: RunningCluster, after?: number, tries = pastTriesMax): Promise<PastReply> {
+  const reply = callControl(
+    controlSocketPath(cluster.dataDir),
+    { method: 'past', params: { after } },
+    answerTimeoutMs
+  ) as Promise<PastReply>
+  return reply.catch(error => (tries > 1 && isOwnFailure(error) ? pastOf(cluster, after, tries - 1) : Promise.reject(error)))
+}
 
 export const baselineOf = async (cluster: RunningCluster): Promise<Baseline> => changesOf(await pastOf(cluster))
 

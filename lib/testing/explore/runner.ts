@@ -7,6 +7,7 @@ import type { RuleHandle } from '../rule-handle.js'
 import type { Program } from '../run/program.js'
 import type { RunningCluster } from '../start-cluster.js'
 import type { SearchOptions } from './options.js'
+import { isOwnFailure } from './overload.js'
 import type { Recorder } from './recorder.js'
 import { hasActed, RunRecord, type RunSpec } from './run-record.js'
 import { closingSteps, perform, type RunStep, userSteps } from './script.js'
@@ -44,6 +45,8 @@ export class Runner implements RunState {
   #trigger: { readonly rule: RuleHandle; action(): unknown } | undefined
   #ahead: RuleHandle | undefined
   #isWrong = false
+  /** The step failed because of kabuki, so the run says nothing about the operator or the step. */
+  #failure: unknown
 
   constructor(environment: RunEnvironment, recorder: Recorder, spec: RunSpec, signal: AbortSignal) {
     this.environment = environment
@@ -92,6 +95,7 @@ export class Runner implements RunState {
     const isKeptDown = (): boolean => this.operator.leader.pid === undefined && this.operator.exits.length === 0
     void perform(step, this.cluster, { forMs: Math.max(startMsMin, this.spec.patienceMs), isKeptDown }, this.signal)
       .catch(error => {
+        if (isOwnFailure(error)) this.#failure = error
         record.refusal = error instanceof Error ? error.message : String(error)
       })
       .finally(() => {
@@ -115,6 +119,7 @@ export class Runner implements RunState {
 
   /** Closes a step that has settled. A wrong state ends the run, after a check of whether a restart fixes it. */
   async close(isRight: boolean): Promise<boolean> {
+    if (this.#failure !== undefined) throw this.#failure
     const { record } = this
     record.mark('judged', `Step ${record.step.name} ends ${isRight ? 'as expected' : 'in a wrong state'}`)
     // It does not matter that a step gave up waiting for a slow operator if the final state is right.
@@ -171,6 +176,7 @@ export class Runner implements RunState {
   }
 
   async react(): Promise<boolean> {
+    if (this.#failure !== undefined) throw this.#failure
     const { steps, step } = this.record
     // Between two steps, the active fault belongs to the next one.
     const name = (steps.at(-1)?.name === step.name && this.next) || step.name
