@@ -30,7 +30,7 @@ import { clusterPid } from './namespaces/index.js'
 import type { Objects } from './objects/objects.js'
 import { historyAddress, type Parts, partsOf, portDefault, shapeOf } from './parts.js'
 import { kubeconfigFile } from './pki/kubeconfig.js'
-import { type ClientName, certifyClient, certifyServer, type Pki } from './pki/pki.js'
+import { type ClientName, certifyClient, certifyServer, type Pki, programToken } from './pki/pki.js'
 import { Entrance } from './start/entrance.js'
 import { untilReady } from './start/until-ready.js'
 import { type StoredCluster, storeAdvice } from './stored-cluster.js'
@@ -67,6 +67,7 @@ export class Cluster implements ControlledCluster {
   readonly startedMs = performance.now()
   readonly #ground: Ground
   readonly #pki: Pki | undefined
+  readonly #signingKeyPem: string
   readonly #stopping: AbortController
   readonly #entrance: Entrance
   readonly #planOf: (nodes: NodeChanges) => ClusterPlan
@@ -100,6 +101,7 @@ export class Cluster implements ControlledCluster {
     this.#planOf = parts.planOf
     this.#ground = parts.ground
     this.#pki = parts.pki
+    this.#signingKeyPem = parts.signingKeyPem
     this.#stopping = stopping
     this.#entrance = new Entrance(parts.runtime, parts.plan)
     stopping.signal.addEventListener('abort', () => void this.stop())
@@ -235,6 +237,10 @@ export class Cluster implements ControlledCluster {
     if (this.#pki === undefined) throw new Error('this cluster has no CA of its own')
     const { certPem: cert, keyPem: key } = client ? certifyClient(this.#pki, client, Date.now()) : certifyServer(this.#pki, Date.now())
     return { cert, key, ca: this.#pki.caPem }
+  }
+
+  programToken(client: ClientName): string {
+    return programToken(this.#signingKeyPem, client)
   }
 
   get nodeChanges(): NodeChanges {

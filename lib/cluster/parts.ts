@@ -29,6 +29,7 @@ export interface Parts {
   readonly stored: StoredCluster
   readonly ground: Ground
   readonly pki: Pki | undefined
+  readonly signingKeyPem: string
   readonly token: string
   readonly membership: Membership | undefined
   readonly runtime: ClusterRuntime
@@ -90,7 +91,7 @@ export async function partsOf(
   ])
   progress('certificates ready')
   signal.throwIfAborted()
-  const { pki } = credentials
+  const { pki, signingKeyPem } = credentials
   const facts = (await membership?.enter(dataDir, stored.facts, port, credentials)) ?? stored.facts
   const token = pki === undefined ? '' : pageToken(pki)
   const provided = {
@@ -115,7 +116,7 @@ export async function partsOf(
   // No pod takes it, and pods may reach it.
   for (const host of [options.apiHost === undefined ? '127.0.0.1' : undefined, shape.advertiseAddress])
     if (host !== undefined) runtime.addresses.note('TCP', host, port, port)
-  return { stored: { ...stored, facts }, ground, pki, token, membership, runtime, shape, plan: made, planOf }
+  return { stored: { ...stored, facts }, ground, pki, signingKeyPem, token, membership, runtime, shape, plan: made, planOf }
 }
 
 function providedBy({ dataDir, port, pagePort, addresses }: Ground, options: ClusterOptions, credentials: Credentials, token: string) {

@@ -116,6 +116,7 @@ export class RunningCluster {
       count: (what: 'groups' | 'users') => ++this.#counts[what],
       kubeconfigFor: (account: Account) => this.kubeconfigFor(account),
       certificate: () => this.certificate(),
+      tokenFor: (client: object) => this.#ask('programToken', client) as Promise<string>,
       leaseWriters: () => this.#ask('leaseWriters', {}) as Promise<Record<string, string>>
     }
     return run(host, command, options)

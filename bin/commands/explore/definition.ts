@@ -57,6 +57,7 @@ export const define = (command: Command): void =>
       'the whole command line of its old version, in quotes; adds plans that upgrade from it',
       commandLine
     )
+    .option('--in-cluster', 'let the operator log in as it does in a pod; default: only if it sends no request otherwise')
     .option('--no-isolate', 'let the operator reach servers other than the API server, even where Linux could block them')
     .optionsGroup('Runs:')
     .option('--for <duration>', 'stop after this long; default: when all plans have run', duration(timerMsMax, 1_000))

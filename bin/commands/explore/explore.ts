@@ -9,7 +9,8 @@ import { asStarted, exitWhenWritten, fail, failureText, write, writeError } from
 import { ExploreProgress } from './progress.js'
 import { readStepsModule } from './steps-module.js'
 
-export interface ExploreFlags extends Pick<ExploreOptions, 'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs' | 'upgradeFrom'> {
+export interface ExploreFlags
+  extends Pick<ExploreOptions, 'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs' | 'upgradeFrom' | 'inCluster'> {
   readonly crds?: readonly string[]
   readonly rbac?: readonly string[]
   readonly webhooks?: readonly string[]

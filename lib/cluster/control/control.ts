@@ -34,6 +34,7 @@ export interface ControlledCluster extends StatusSource, ProbedCluster, Settling
   experiments: Experiments | undefined
   objects(): Promise<Objects>
   certify(client?: ClientName): Promise<object>
+  programToken(client: ClientName): string
   stop(): Promise<void>
 }
 
@@ -124,7 +125,7 @@ async function answerAboutExperiments(cluster: ControlledCluster, method: string
   return { progress: cluster.experiments?.progress }
 }
 
-/** What is asked about nodes, their images, users' controllers, and the members of the store. */
+/** What is asked about nodes, their images, users' controllers and programs, and the members of the store. */
 function answerAboutMachines(cluster: ControlledCluster, method: string, params: unknown): unknown {
   switch (method) {
     case 'members':
@@ -153,6 +154,8 @@ function answerAboutMachines(cluster: ControlledCluster, method: string, params:
       return cluster.inTurn(async () => (await import('./controllers.js')).addController(cluster, params as NewController))
     case 'removeController':
       return cluster.inTurn(async () => (await import('./controllers.js')).removeController(cluster, params as { readonly name: string }))
+    case 'programToken':
+      return cluster.programToken(params as ClientName)
     case 'memberKeys':
     case 'listMembers':
     case 'removeMember':

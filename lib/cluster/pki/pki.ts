@@ -3,7 +3,7 @@
 //
 // They are reused while they are valid and cover the requested names. A new CA also replaces everything that the old one signed.
 
-import { createPublicKey, X509Certificate } from 'node:crypto'
+import { createPublicKey, sign, X509Certificate } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
@@ -92,6 +92,12 @@ export interface ClientName {
 
 export const certifyClient = ({ authority }: Pki, { user, groups }: ClientName, nowMs: number): Issued =>
   makeLeaf(authority, { commonName: user, organizations: groups, hosts: [] }, period(nowMs, leafDays))
+
+/** A bearer token for the same client. The API server checks it in `program-tokens.ts`. */
+export function programToken(signingKeyPem: string, { user, groups }: ClientName): string {
+  const text = `kabuki-program.${Buffer.from(JSON.stringify({ user, groups })).toString('base64url')}`
+  return `${text}.${sign('sha256', Buffer.from(text), { key: signingKeyPem, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`
+}
 
 // A clock that is a little behind ours must find them valid, too.
 const period = (nowMs: number, days: number): { readonly notBefore: Date; readonly notAfter: Date } => ({

@@ -19,7 +19,7 @@ import { type ExploreStep, readWorkload } from './steps.js'
 
 /** See docs/reference/explore.md for details on each option. */
 export interface ExploreOptions
-  extends Pick<RunOptions, 'crds' | 'rbac' | 'webhooks' | 'namespace' | 'env' | 'isolate'>,
+  extends Pick<RunOptions, 'crds' | 'rbac' | 'webhooks' | 'namespace' | 'env' | 'isolate' | 'inCluster'>,
     Pick<CheckOptions, 'always' | 'eventually'> {
   /** The command that starts the operator, in the form that `cluster.run` takes. */
   readonly command: readonly string[]
@@ -59,7 +59,7 @@ export interface CommandLine {
 const acceptBytesMax = 1 << 20
 const optionNames = [
   ...['command', 'steps', 'crds', 'rbac', 'webhooks', 'namespace', 'env', 'isolate', 'setup', 'cluster', 'always', 'eventually', 'ignore'],
-  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom']
+  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster']
 ]
 
 export async function explore(options: ExploreOptions): Promise<ExploreReport> {
@@ -83,10 +83,18 @@ export function refusalOf(error: unknown): Refusal {
 }
 
 async function explored(options: ExploreOptions, { replay, ...told }: CommandLine): Promise<Report> {
-  const { steps: given, crds, rbac, webhooks, namespace, env, isolate, setup, accept, out, ...rest } = options
+  const { steps: given, crds, rbac, webhooks, namespace, env, isolate, inCluster, setup, accept, out, ...rest } = options
   const workload = readWorkload(given)
   const accepted = accept === undefined ? [] : readAccepted(accept)
-  const named = { crds: joined(crds, workload.crds), webhooks: joined(webhooks, workload.webhooks), rbac, namespace, env, isolate }
+  const named = {
+    crds: joined(crds, workload.crds),
+    webhooks: joined(webhooks, workload.webhooks),
+    rbac,
+    namespace,
+    env,
+    isolate,
+    inCluster
+  }
   const program: RunOptions = Object.fromEntries(Object.entries(named).filter(([, value]) => value !== undefined))
   // Report bad input before a cluster starts.
   readCommand(rest.command, program)

@@ -46,7 +46,9 @@ export async function probe(
   const runFirst = (spec: RunSpec): Promise<RunResult> => pool.run(() => spec, 'first', signal)
   const isIdle = (result: RunResult): boolean => failureOf(result) === undefined && !result.run.steps.some(hasActed)
   const lastStep = options.steps.at(-1)?.name ?? 'start'
-  let result = await runFirst({ patienceMs: hastyQuietMs, firstWriteMs: Math.min(firstWriteMsMin, patienceMs), lastStep })
+  const hasty = { patienceMs: hastyQuietMs, firstWriteMs: Math.min(firstWriteMsMin, patienceMs), lastStep }
+  let result = await runFirst(hasty)
+  if (result.asked.length === 0 && options.program?.inCluster === undefined) result = await inCluster(pool, () => runFirst(hasty), result)
   const written = result.run.history.filter(({ user }) => user === stepsUser)
   if (isIdle(result) && !isBlind(result.asked, written)) {
     const firstWriteMs = Math.min(firstWriteMsMax, patienceMs)
@@ -60,6 +62,18 @@ export async function probe(
   const mayPass = error?.reason === 'exited' || (error?.reason === 'unknown-kind' && steps[0]?.requests.some(({ changed }) => changed))
   if (error !== undefined && !mayPass) throw error
   return { fixedPorts: result.fixedPorts, silenceMs: steps.at(-1)?.silenceMs ?? 0 }
+}
+
+/**
+ * Tries again with a pod's login, and keeps it if the operator then connects. It is not the default, because some clients prefer it to
+ * their kubeconfig and then call `kubernetes.default.svc`, and some operators behave differently in a pod.
+ */
+async function inCluster(pool: Pool, run: () => Promise<RunResult>, without: RunResult): Promise<RunResult> {
+  await pool.logIn(true)
+  const result = await run().catch(error => (/in-cluster login requires/.test(error.message) ? without : Promise.reject(error)))
+  if (result.asked.length === 0) return without
+  pool.notice('The operator does not use $KUBECONFIG, so it logs in as it does in a pod. --in-cluster skips the first attempt.')
+  return result
 }
 
 /** Resolves to a late write if one explains why the runs disagree: its timer fires in one step or the next at random. */
@@ -151,7 +165,7 @@ function neverWrites({ run, asked }: RunResult): ExploreError {
 }
 
 const connectAdvice =
-  'The operator must use $KUBECONFIG. If it needs a flag for that, pass {kubeconfig}. Set other environment variables with --env.'
+  'The operator must use $KUBECONFIG, or log in as in a pod, which needs a mount namespace. If it takes a flag, pass {kubeconfig}. Set other environment variables with --env.'
 const crdAdvice = 'Pass the CustomResourceDefinitions with --crds, and make sure that they serve that version.'
 
 function adviceOn({ log }: Run, asked: RunResult['asked']): string {

@@ -6,7 +6,7 @@ import { ExploreError } from './explore-error.js'
 
 /** What kabuki's client, its control socket and its components say when their counterpart is too slow or gone. */
 const timeouts =
-  /socket hang up|ECONNRESET|EPIPE|^aborted$|no response (with)?in \d+ ms|no answer from \S+ in time|does not (respond|report)|etcdserver: .*timed out/
+  /socket hang up|ECONNRESET|EPIPE|^aborted$|no response (with)?in \d+ ms|no answer from \S+ in time|written in time|: timeout, |does not (respond|report)|etcdserver: .*timed out/
 /** Bad input can cause these too, such as a CRD that is never established. */
 const waits = /has not settled after|did not meet the condition within|not ready (after|within)/
 const workMs = 30

@@ -28,7 +28,7 @@ export class Pool {
   /** Extra runs allowed while most runs wait for the operator's timers. A new cluster starts slowly, so it does not pay off sooner. */
   spare: number
   notice: (text: string) => void = () => undefined
-  readonly #options: SearchOptions
+  #options: SearchOptions
   readonly #queues: Record<Urgency, Job[]> = { first: [], 'in-turn': [], last: [] }
   readonly #idle: Worker[] = []
   readonly #working = new Set<Promise<void>>()
@@ -61,6 +61,18 @@ export class Pool {
   async stop(): Promise<void> {
     while (this.#working.size > 0) await Promise.all(this.#working)
     await Promise.all(this.#idle.splice(0).map(worker => worker.stop()))
+  }
+
+  get inCluster(): boolean {
+    return this.#options.program?.inCluster === true
+  }
+
+  /** Replaces the clusters if their operator logs in the other way. As for `stop`, no run may be active. */
+  async logIn(inCluster: boolean): Promise<void> {
+    if (inCluster === this.inCluster) return
+    await this.stop()
+    this.#options = { ...this.#options, program: { ...this.#options.program, inCluster } }
+    this.#hasRun = false
   }
 
   get #vacancies(): number {

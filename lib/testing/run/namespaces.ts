@@ -32,16 +32,20 @@ async function working(choices: readonly (readonly string[])[]): Promise<readonl
 const mountScript = 'mount=$1; shift; while [ "$1" != -- ]; do "$mount" -n --rbind "$1" "$2" || exit; shift 2; done; shift; exec "$@"'
 
 /**
- * Returns a command prefix that mounts the namespace file where a pod has it, or nothing if the system forbids that. controller-runtime
- * needs that file for leader election. The command sees `folder` as /var/run, with links to the real contents except `secrets`, since
- * kabuki itself may run in a pod. It also sees the certificates from `home` in /tmp, because many operators hard-code that path.
+ * Returns a command prefix that mounts a service account's files where a pod has them, or nothing if the system forbids that. Leader election
+ * in controller-runtime needs `namespace`. The command sees `folder` as /var/run, with links to the real contents except `secrets`,
+ * since kabuki itself may run in a pod. It also sees the certificates from `home` in /tmp, because many operators hard-code it.
  */
-export async function asInPod(folder: string, namespace: string, home: string | undefined): Promise<readonly string[]> {
+export async function asInPod(
+  folder: string,
+  files: Readonly<Record<string, string>>,
+  home: string | undefined
+): Promise<readonly string[]> {
   try {
     const run = realpathSync('/var/run')
     const account = join(folder, 'secrets/kubernetes.io/serviceaccount')
     for (const made of [account, join(folder, '.host')]) mkdirSync(made, { recursive: true })
-    writeFileSync(join(account, 'namespace'), namespace)
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(account, name), text, { mode: 0o600 })
     for (const name of readdirSync(run)) if (name !== 'secrets' && name !== '.host') symlinkSync(`.host/${name}`, join(folder, name))
     const mounts = [run, join(folder, '.host'), folder, run]
     if (home !== undefined && makeMountPoint(`/tmp/${webhookFolder}`)) mounts.unshift(join(home, webhookFolder), `/tmp/${webhookFolder}`)

@@ -44,8 +44,8 @@ export interface Template {
   readonly files: Readonly<Record<string, string>>
   readonly relay: WebhookRelay | undefined
   readonly programs: Programs
-  /** A new user, and the text of its kubeconfig. */
-  identity(): Promise<{ readonly user: string; readonly kubeconfig: string }>
+  /** A new user, the text of its kubeconfig, and with `inCluster` the files of its service account. */
+  identity(): Promise<{ readonly user: string; readonly kubeconfig: string; readonly login: Readonly<Record<string, string>> | undefined }>
   network(): Promise<Network>
   freeLeases(user: string): Promise<number>
 }
@@ -91,9 +91,10 @@ export class Program {
 
   /** Cleans up before it rejects. */
   static async of(template: Template, { start = true, onExit }: ReplicaOptions): Promise<Program> {
-    const program = new Program(template, await template.identity(), onExit)
+    const identity = await template.identity()
+    const program = new Program(template, identity, onExit)
     try {
-      await program.#inTurn(() => program.#prepare())
+      await program.#inTurn(() => program.#prepare(identity.login))
       if (start) await program.start()
       return program
     } catch (error) {
@@ -215,13 +216,15 @@ export class Program {
     return this.#stopped
   }
 
-  async #prepare(): Promise<void> {
+  async #prepare(login: Readonly<Record<string, string>> | undefined): Promise<void> {
     const { words, env, namespace } = this.#template
     for (const _ of [...words, ...Object.values(env)].join(' ').matchAll(/\{port\}/g)) this.#claims.push(await claimProgramPort())
     this.#network = await this.#template.network()
     if (this.#stopped === undefined) this.#template.programs.set(this, this.#network.pids)
     this.#renewFolder()
-    this.#asInPod = await asInPod(join(dirname(this.dir), 'run'), namespace, this.webhooks.length > 0 ? this.dir : undefined)
+    this.#asInPod = await asInPod(join(dirname(this.dir), 'run'), { namespace, ...login }, this.webhooks.length > 0 ? this.dir : undefined)
+    if (login !== undefined && this.#asInPod.length === 0)
+      throw new Error('in-cluster login requires Linux, `unshare` and permission to create a mount namespace')
   }
 
   async #start(): Promise<void> {

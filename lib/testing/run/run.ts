@@ -19,6 +19,8 @@ export interface RunOptions extends InstallOptions, ReplicaOptions {
   readonly cwd?: string
   /** Runs the program in its own network, where it reaches only the API, so that hard-coded ports do not collide. Linux only. */
   readonly isolate?: boolean
+  /** Gives the program the token, CA and variables with which it would log in from a pod. This needs Linux and a mount namespace. */
+  readonly inCluster?: boolean
 }
 
 export interface ProgramHost {
@@ -28,12 +30,14 @@ export interface ProgramHost {
   /** Returns the next number, starting at 1. */
   count(what: 'groups' | 'users'): number
   kubeconfigFor(account: Account): Promise<string>
+  tokenFor(client: { readonly user: string; readonly groups: readonly string[] }): Promise<string>
   certificate(): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }>
   leaseWriters(): Promise<Readonly<Record<string, string>>>
 }
 
 const optionTypes: OptionTypes = {
   ...{ crds: undefined, rbac: undefined, webhooks: undefined, namespace: 'string', env: undefined, cwd: 'string', isolate: 'boolean' },
+  inCluster: 'boolean',
   ...replicaOptionTypes
 }
 const certificateFolders = ['.', `${webhookFolder}/serving-certs`]
@@ -51,19 +55,22 @@ export async function run(host: ProgramHost, command: readonly string[], options
   const group = `kabuki:programs:${host.count('groups')}`
   const identity = async () => {
     const user = `program-${host.count('users')}`
-    const path = await host.kubeconfigFor({ user, groups: grants === undefined ? [group, 'system:masters'] : [group], namespace })
-    return { user, kubeconfig: readFileSync(path, 'utf8') }
+    const groups = grants === undefined ? [group, 'system:masters'] : [group]
+    const kubeconfig = readFileSync(await host.kubeconfigFor({ user, groups, namespace }), 'utf8')
+    return { user, kubeconfig, login: options.inCluster ? { token: await host.tokenFor({ user, groups }), 'ca.crt': ca } : undefined }
   }
+  const { hostname, port } = new URL(host.api)
+  const service = options.inCluster && { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port }
   try {
     const roles = await install(client, installation, group, relay && { port: await relay.listen(), ca })
     return await Program.of(
       {
         ...{ words, cwd, group, namespace, roles, webhooks, skipped, relay, identity },
-        env: { PATH: process.env.PATH ?? '', ...installation.env, ...options.env },
+        env: { PATH: process.env.PATH ?? '', ...service, ...installation.env, ...options.env },
         files: Object.fromEntries(certificateFolders.flatMap(folder => certificates.map(([name, text]) => [`${folder}/${name}`, text]))),
         wordsOf: other => readCommand(other, { ...options, cwd }).words,
         programs: host.programs,
-        network: async () => (options.isolate === true ? ownNetwork(Number(new URL(host.api).port), relay !== undefined) : hostNetwork),
+        network: async () => (options.isolate === true ? ownNetwork(Number(port), relay !== undefined) : hostNetwork),
         freeLeases: async user => freeLeases(client, user, await host.leaseWriters())
       },
       options

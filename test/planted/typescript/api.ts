@@ -55,7 +55,17 @@ export function unlessMissing(error: unknown): undefined {
   if (!(error instanceof ApiError && error.code === 404)) throw error
 }
 
-const { clusters, users } = JSON.parse(readFileSync(process.env.KUBECONFIG ?? '', 'utf8'))
+/** With `--in-cluster`, it logs in only as it does in a pod. */
+function configInPod() {
+  const read = (name: string): Buffer => readFileSync(`/var/run/secrets/kubernetes.io/serviceaccount/${name}`)
+  const server = `https://${process.env.KUBERNETES_SERVICE_HOST}:${process.env.KUBERNETES_SERVICE_PORT}`
+  const cluster = { server, 'certificate-authority-data': read('ca.crt').toString('base64') }
+  return { clusters: [{ cluster }], users: [{ user: { token: read('token').toString() } }] }
+}
+
+const { clusters, users } = process.argv.includes('--in-cluster')
+  ? configInPod()
+  : JSON.parse(readFileSync(process.env.KUBECONFIG ?? '', 'utf8'))
 const [{ cluster }] = clusters
 const [{ user }] = users
 const pem = (data?: string): Buffer | undefined => (data === undefined ? undefined : Buffer.from(data, 'base64'))

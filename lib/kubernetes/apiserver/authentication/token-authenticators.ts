@@ -3,6 +3,7 @@
 import type { ServerContext } from '../context/context.js'
 import { bootstrapTokens } from './bootstrap-tokens.js'
 import { oidcAuthenticator } from './oidc/oidc-authenticator.js'
+import { programTokens } from './program-tokens.js'
 import { accountTokens } from './service-account/tokens.js'
 import type { AuthenticatorSettings } from './token-authenticator.js'
 import { holderFor, type TokenAuthenticator } from './token-authenticator.js'
@@ -19,7 +20,14 @@ const listedTokens: TokenAuthenticator = {
 
 type Make = (ctx: ServerContext, settings: AuthenticatorSettings) => TokenAuthenticator | undefined
 
-const all: readonly Make[] = [() => listedTokens, () => accountTokens, bootstrapTokens, oidcAuthenticator, webhookTokens]
+const all: readonly Make[] = [
+  () => listedTokens,
+  () => programTokens,
+  () => accountTokens,
+  bootstrapTokens,
+  oidcAuthenticator,
+  webhookTokens
+]
 
 export const authenticatorsOf = (ctx: ServerContext, settings: AuthenticatorSettings): readonly TokenAuthenticator[] =>
   all.flatMap(make => make(ctx, settings) ?? [])

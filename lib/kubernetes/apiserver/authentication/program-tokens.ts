@@ -1,0 +1,19 @@
+// Authenticates the tokens of programs that `cluster.run` starts with `inCluster`. Such a token names the same user and groups as the
+// program's certificate. Like the certificate, it stays valid after a reset and however far the cluster's clock is moved.
+//
+// Only the cluster's own process issues them, with the key that signs service account tokens. No API request can obtain one.
+
+import { holderFor, jwtPartOf, type TokenAuthenticator } from './token-authenticator.js'
+
+const form = /^kabuki-program\.([\w-]{1,4096})\.[\w-]{1,2048}$/
+
+export const programTokens: TokenAuthenticator = {
+  name: 'programs',
+  *holderOf(authentication, token, audiences) {
+    const [, claims] = form.exec(token) ?? []
+    const { signingKey } = authentication
+    if (claims === undefined || signingKey === undefined || !(yield* signingKey.isGenuine(token))) return undefined
+    const named = jwtPartOf<{ readonly user: string; readonly groups: readonly string[] }>(claims)
+    return holderFor(authentication, named && { name: named.user, groups: named.groups }, audiences)
+  }
+}

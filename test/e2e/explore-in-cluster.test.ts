@@ -1,0 +1,33 @@
+// A program that only logs in as it does in a pod works under `cluster.run` and `explore`.
+
+import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import t from 'tap'
+import { explore, startCluster } from '../../lib/index.js'
+import { unlessLong } from '../long.js'
+import { commandOf, crds, planted, stepsOf } from '../planted/operators.js'
+
+const canMount = [[], ['--map-root-user']].some(flags => spawnSync('unshare', [...flags, '--mount', 'true']).status === 0)
+const long = { skip: unlessLong || (!canMount && 'there is no unshare for mounts'), timeout: 600_000 }
+
+t.test('explore falls back to the login of a pod, and its faults reach the operator', long, async t => {
+  const operator = planted.find(({ name }) => name === 'second-secret')
+  const command = [...commandOf(operator), '--in-cluster']
+  const report = await explore({ steps: stepsOf(operator), crds, command, plans: ['kill:*:orders-ssl:1'], patienceMs: 500, jobs: 2 })
+  t.hasStrict(report.findings, [{ id: operator.finding }], report.text)
+  t.match(report.notices.join(), 'logs in as it does in a pod')
+})
+
+t.test('the token names the program, survives a reset, and cannot be altered', long, async t => {
+  const cluster = await startCluster({ nodes: 0, threads: 'one' })
+  t.teardown(() => cluster.stop())
+  const program = await cluster.run(['true'], { inCluster: true, start: false })
+  const token = readFileSync(join(dirname(program.dir), 'run/secrets/kubernetes.io/serviceaccount/token'), 'utf8')
+  const review = async (token: string) =>
+    (await cluster.client.request('POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } })).status
+  await cluster.reset()
+  t.match(await review(token), { authenticated: true, user: { username: program.user, groups: [program.group] } })
+  const other = Buffer.from(JSON.stringify({ user: 'ann', groups: [] })).toString('base64url')
+  t.notOk((await review(token.replace(/\..*\./, `.${other}.`))).authenticated)
+})
