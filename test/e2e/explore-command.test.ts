@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
@@ -27,7 +27,7 @@ function project(t: Test, files: Record<string, string> = {}): string {
 }
 
 function start(cwd: string, words: readonly string[]) {
-  const child = spawn(process.execPath, [command, 'explore', ...words], { cwd, env })
+  const child = spawn(process.execPath, [command, 'explore', ...words], { cwd, env: { ...env, XDG_CACHE_HOME: join(cwd, 'cache') } })
   const output = { stdout: '', stderr: '' }
   for (const name of ['stdout', 'stderr'] as const)
     child[name].setEncoding('utf8').on('data', text => {
@@ -130,6 +130,24 @@ t.test('an upgrade passes if the new version takes over, and has no verdict if t
   t.equal(broken.code, 2)
   t.match(broken.stdout.replace(/\s+/g, ' '), 'the old version exits in step start; its last output was: no such flag')
   t.match(await from('./gone'), { code: 2, stderr: /program \.\/gone not found/ })
+})
+
+t.test('a replay uses the kept reference, unless a module that the operator imports has changed', { skip }, async t => {
+  const folder = project(t, { 'main.mjs': "await import('./operator.mjs')" })
+  const replay = (...more: string[]) => explore(folder, 'steps', ...quick, '--plan', kill, ...more, '--', 'node', 'main.mjs')
+  const outcomeOf = ({ code, stderr }) => [code, /earlier run/.test(stderr), /learning again/.test(stderr)]
+  t.strictSame(outcomeOf(await replay()), [1, false, false])
+  const kept = join(folder, 'cache/kabuki/explore')
+  t.strictSame(
+    readdirSync(kept).map(name => statSync(join(kept, name)).mode & 0o777),
+    [0o600]
+  )
+  t.strictSame(outcomeOf(await replay()), [1, true, false])
+  // The fixed operator also labels its children, so with the old reference every run would differ.
+  const source = readFileSync(join(folder, 'operator.mjs'), 'utf8').replace("process.argv.includes('--mended')", 'true')
+  writeFileSync(join(folder, 'operator.mjs'), source.replace('ownerReferences', "labels: { fixed: 'yes' }, ownerReferences"))
+  t.strictSame(outcomeOf(await replay()), [0, true, true])
+  t.strictSame(outcomeOf(await replay('--no-cache')), [0, false, false])
 })
 
 t.test('Ctrl-C reports what was found, and leaves no operator', { skip }, async t => {

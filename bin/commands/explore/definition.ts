@@ -64,6 +64,7 @@ export const define = (command: Command): void =>
     .option('--plan <id>', 'run only this plan; * is a wildcard, and none runs without faults; repeatable', repeated(filled))
     .option('--list', 'observe the operator and print the plan ids without running the plans')
     .option('--patience <duration>', 'how long an idle operator has to fix a difference; default: 65s', duration(3_600_000, 500))
+    .option('--no-cache', 'neither use nor keep a reference in ~/.cache/kabuki/explore')
     .option('--jobs <n>', 'number of clusters to run in parallel; default: based on cores and memory', count(1, jobsMax))
     .addOption(kubernetesVersion())
     .option('--nodes <n>', 'number of nodes in each cluster; default: 1', count(0, 20))

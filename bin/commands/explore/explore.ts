@@ -1,6 +1,8 @@
 // `kabuki explore` finds bugs in an operator by injecting faults. Exit codes: 0 passed, 1 findings, 2 no verdict.
 
 import { writeFileSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
 import { junitOf, type Report, refusedReport, reportText } from '../../../lib/proof/explore/index.js'
 import { type ExploreOptions, isModule, refusalOf, reportFor } from '../../../lib/testing/explore/index.js'
 import { emptyJunitFile } from '../../format/junit-file.js'
@@ -18,6 +20,7 @@ export interface ExploreFlags
   readonly plan?: readonly string[]
   readonly list?: boolean
   readonly isolate: boolean
+  readonly cache: boolean
   readonly patience?: number
   readonly nodes?: number
   readonly kubernetesVersion?: string
@@ -76,6 +79,7 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
     kubernetesVersion,
     env,
     isolate,
+    cache,
     ignore = [],
     list: _,
     junit: __,
@@ -101,6 +105,7 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
       ...(runtime !== undefined && { runtime }),
       ...(kubernetesVersion !== undefined && { kubernetesVersion })
     },
+    ...(cache && { cache: join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'kabuki/explore') }),
     ...(!isolate && { isolate }),
     ...(forMs !== undefined && { forMs }),
     ...(patienceMs !== undefined && { patienceMs }),

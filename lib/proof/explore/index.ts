@@ -3,6 +3,7 @@
 export { type Alarm, alarmsOf, isExpected } from './alarms.js'
 export { type Finding, fold, type Trial } from './findings.js'
 export { junitOf } from './junit.js'
+export { controlsNeeded, isCurrent, runsToKeep } from './kept.js'
 export { outlineOf } from './outline.js'
 export { patienceFor, usualTimerMsMax } from './patience.js'
 export type { Child, Plan, PlanKind, WriteName } from './plan.js'

@@ -8,6 +8,7 @@ import { outlineOf, type Plan, plainName, plansOf, type Reference, type Run } fr
 import { matchesGlob } from '../../runtime/std/index.js'
 import { canIsolate } from '../run/namespaces.js'
 import { ExploreError } from './explore-error.js'
+import { keep, searchKept } from './kept-search.js'
 import { type LateWrite, type Learned, learnFrom, probe } from './learning.js'
 import type { Exploration, SearchOptions } from './options.js'
 import { overloadText } from './overload.js'
@@ -85,6 +86,8 @@ class Explorer {
 
   async explore(): Promise<void> {
     const { pool, options, signal, patienceMs } = this.#setting
+    if (await searchKept(this.#setting, (learned, isAlone, setting) => this.#search(learned, isAlone, true, setting))) return
+    this.search = undefined
     options.onProgress?.({ type: 'learning', runs: 0 })
     const { fixedPorts, silenceMs } = await probe(pool, options, patienceMs, signal)
     if (fixedPorts.length > 0) {
@@ -97,6 +100,7 @@ class Explorer {
     let quietMs = Math.max(Math.min(firstQuietMs, patienceMs), silenceMs > marginMs ? silenceMs + marginMs : 0)
     for (let count = 1; ; count++) {
       const learned = await learnFrom(pool, options, quietMs, signal)
+      if ('reference' in learned) keep(this.#setting, learned, fixedPorts)
       const late = 'reference' in learned ? await this.#search(learned, fixedPorts.length > 0, count < learningRoundsMax) : learned
       if (late === undefined) return
       this.search = undefined
@@ -106,11 +110,11 @@ class Explorer {
     }
   }
 
-  async #search(learned: Learned, isAlone: boolean, checksLateWrites: boolean): Promise<LateWrite | undefined> {
+  async #search(learned: Learned, isAlone: boolean, checksLateWrites: boolean, setting = this.#setting): Promise<LateWrite | undefined> {
     const { options } = this.#setting
     const plans = plansFor(learned.reference, options).filter(({ kind }) => kind !== 'leader' || !isAlone)
     options.onProgress?.({ type: 'planned', plans: plans.length, reference: learned.reference })
-    this.search = new Search(this.#setting, learned, plans)
+    this.search = new Search(setting, learned, plans)
     return options.isListOnly ? undefined : this.search.runAll(checksLateWrites)
   }
 }

@@ -15,7 +15,8 @@ import { exploreWith } from './exploration.js'
 import { ExploreError } from './explore-error.js'
 import { writeFindingFiles } from './finding-files.js'
 import type { Progress } from './options.js'
-import { type ExploreStep, readWorkload } from './steps.js'
+import { ReferenceCache } from './reference-cache.js'
+import { type ExploreStep, readWorkload, type Workload } from './steps.js'
 
 /** See docs/reference/explore.md for details on each option. */
 export interface ExploreOptions
@@ -35,6 +36,8 @@ export interface ExploreOptions
   readonly accept?: string
   /** The folder for each finding's log and trace. By default, none are written. */
   readonly out?: string
+  /** A folder that keeps the reference for later explorations. It then contains Secret values. By default, nothing is kept. */
+  readonly cache?: string
   /** The ids of the plans to run, where `*` matches anything. Default: all plans. */
   readonly plans?: readonly string[]
   readonly forMs?: number
@@ -59,7 +62,7 @@ export interface CommandLine {
 const acceptBytesMax = 1 << 20
 const optionNames = [
   ...['command', 'steps', 'crds', 'rbac', 'webhooks', 'namespace', 'env', 'isolate', 'setup', 'cluster', 'always', 'eventually', 'ignore'],
-  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster']
+  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster', 'cache']
 ]
 
 export async function explore(options: ExploreOptions): Promise<ExploreReport> {
@@ -104,6 +107,7 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
   const exploration = await exploreWith({
     ...rest,
     ...told,
+    cache: cacheOf(options, workload, program),
     steps: workload.steps,
     program,
     async setup(cluster) {
@@ -127,6 +131,14 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
       })
     }
   )
+}
+
+/** Every option is part of the key, except those that only select plans or shape the report. */
+function cacheOf(options: ExploreOptions, workload: Workload, program: RunOptions): ReferenceCache | undefined {
+  const { cache, plans: _, forMs: _for, jobs: _jobs, accept: _accept, out: _out, signal: _signal, upgradeFrom: _old, ...rest } = options
+  if (cache === undefined) return undefined
+  const { words } = readCommand(options.command, program)
+  return new ReferenceCache(cache, [rest, workload, readInstallation(program)], [...words, ...Object.values(options.env ?? {})])
 }
 
 const joined = (given: RunOptions['crds'], found: readonly KubernetesObject[]): RunOptions['crds'] =>
@@ -154,6 +166,7 @@ function refuseMalformed(options: ExploreOptions): void {
       all(always, 'function') && all(eventually, 'function'),
       'always and eventually must be objects of functions, keyed by the name of the invariant'
     ],
+    [['undefined', 'string'].includes(typeof options.cache), 'cache must be the path of a folder'],
     [all(env, 'string'), 'env must be an object of strings'],
     [isLength(options.forMs) && isLength(options.patienceMs), 'forMs and patienceMs must be numbers above 0'],
     [Number.isInteger(jobs) && jobs >= 1 && jobs <= jobsMax, `jobs must be a whole number from 1 to ${jobsMax}`]

@@ -5,6 +5,7 @@ import type { CheckOptions } from '../check.js'
 import type { KubernetesObject } from '../client.js'
 import type { RunOptions } from '../run/run.js'
 import type { RunningCluster, StartOptions } from '../start-cluster.js'
+import type { ReferenceCache } from './reference-cache.js'
 
 export type Step =
   | { readonly name: string; readonly objects: readonly KubernetesObject[] }
@@ -29,6 +30,7 @@ export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually
   readonly patienceMs?: number
   /** Learns and lists the plans, but runs none of them. */
   readonly isListOnly?: boolean
+  readonly cache?: ReferenceCache | undefined
   readonly signal?: AbortSignal
   onProgress?(progress: Progress): void
 }

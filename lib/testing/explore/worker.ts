@@ -80,7 +80,7 @@ export class Worker implements RunEnvironment {
     try {
       await runner.putWatchesAhead()
       await runSteps(runner, spec)
-      const fixedPorts = spec.reference === undefined ? this.operator.fixedPorts() : []
+      const fixedPorts = spec.plan === undefined ? this.operator.fixedPorts() : []
       const asked = recorder.asked.filter(({ user }) => user !== this.#old?.user)
       return { run: runner.run, asked, lateWrites: runner.lateWrites, fixedPorts }
     } finally {
