@@ -16,6 +16,7 @@ export class ExploreProgress {
   readonly #found = new Set<string>()
   #doing = 'starting'
   #endsMs: number | undefined
+  #limitAtMs = Number.POSITIVE_INFINITY
   #hasSaid = false
 
   constructor(signal: AbortSignal) {
@@ -25,6 +26,7 @@ export class ExploreProgress {
   hear(event: Event): void {
     switch (event.type) {
       case 'learning':
+        this.#endsMs = undefined
         if (event.why !== undefined) this.#say(`learning again: ${event.why}`)
         this.#doing = `learning from runs without faults${event.runs === 0 ? '' : `, ${event.runs} done`}`
         break
@@ -36,6 +38,7 @@ export class ExploreProgress {
         this.#doing = `${event.done} of ${counted(event.plans, 'plan')}, ${counted(event.alarms, 'alarm')}`
         if (event.confirming > 0) this.#doing += `, confirming ${event.confirming}`
         this.#endsMs = performance.now() + event.leftMs
+        this.#limitAtMs = performance.now() + event.limitMs
         break
       case 'found':
         if (event.finding.verdict === 'finding' && !this.#found.has(event.finding.id)) this.#say(`found: ${event.finding.title}`)
@@ -59,7 +62,9 @@ export class ExploreProgress {
 
   #show(): void {
     const leftMs = (this.#endsMs ?? 0) - performance.now()
-    const left = leftMs >= tickMs ? `; about ${formatDuration(leftMs)} left` : ''
+    const limitMs = Math.max(0, this.#limitAtMs - performance.now())
+    const limit = limitMs < leftMs ? `, stops in ${formatDuration(limitMs)}` : ''
+    const left = leftMs >= tickMs ? `; about ${formatDuration(leftMs)} left${limit}` : ''
     this.#line.tell(`${this.#took()}: ${this.#signal.aborted ? 'stopping the operators and clusters' : `${this.#doing}${left}`}`)
   }
 

@@ -2,6 +2,7 @@
 
 export { type Alarm, alarmsOf, isExpected } from './alarms.js'
 export { type Finding, fold, type Trial } from './findings.js'
+export { timeLeftMs } from './forecast.js'
 export { junitOf } from './junit.js'
 export { controlsNeeded, isCurrent, runsToKeep } from './kept.js'
 export { outlineOf } from './outline.js'

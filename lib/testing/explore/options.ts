@@ -46,7 +46,10 @@ export type Progress =
       readonly plans: number
       readonly alarms: number
       readonly confirming: number
+      /** An estimate for all of the remaining work, even if the time limit comes first. */
       readonly leftMs: number
+      /** The time until that limit. */
+      readonly limitMs: number
     }
   | { readonly type: 'found'; readonly finding: Finding }
 

@@ -1,7 +1,16 @@
 // Runs all plans against one reference. In parallel, runs without faults wait for late writes after each step. If the operator writes later
 // than the reference waited, the reference is wrong, and the search stops so that it can be learned again.
 
-import { alarmsOf, type Finding, type Plan, type PlanKind, patienceFor, type Run, usualTimerMsMax } from '../../proof/explore/index.js'
+import {
+  alarmsOf,
+  type Finding,
+  type Plan,
+  type PlanKind,
+  patienceFor,
+  type Run,
+  timeLeftMs,
+  usualTimerMsMax
+} from '../../proof/explore/index.js'
 import { explained } from './explore-error.js'
 import type { LateWrite, Learned } from './learning.js'
 import type { PlanResult, SearchOptions } from './options.js'
@@ -156,10 +165,10 @@ export class Search implements TrialRunner {
     const { alarms, confirming } = this.trials
     const nowMs = performance.now()
     const plans = this.#results.size
-    const spentMs = [...this.#results.values()].reduce((sum, { ms }) => sum + ms, 0)
-    const rounds = Math.ceil((plans - this.#done) / this.#setting.pool.size)
-    const runningMs = Math.max((rounds * spentMs) / Math.max(1, this.#done), this.#lateWaitEndsMs - nowMs)
-    const leftMs = Math.min(this.#setting.deadlineMs - nowMs, Math.max(runningMs, confirming > 0 ? this.#confirmedByMs - nowMs : 0))
-    this.#setting.options.onProgress?.({ type: 'played', done: this.#done, plans, alarms, confirming, leftMs: Math.max(0, leftMs) })
+    const { pool, deadlineMs, options } = this.#setting
+    const endsMs = [...Array<number>(confirming).fill(this.#confirmedByMs), this.#lateWaitEndsMs]
+    const steps = this.#learned.reference.runs[0]?.steps.map(({ name }) => name) ?? []
+    const leftMs = timeLeftMs({ steps, plans: [...this.#results.values()], waitsMs: endsMs.map(ms => ms - nowMs), jobs: pool.size })
+    options.onProgress?.({ type: 'played', done: this.#done, plans, alarms, confirming, leftMs, limitMs: deadlineMs - nowMs })
   }
 }
