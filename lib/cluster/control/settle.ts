@@ -4,6 +4,9 @@
 // probably a retry, and is waited for while objects still change. The timers of external programs are invisible, so only a quiet period
 // covers them. A delay is skipped only when everything is quiet, so that all components have seen the state before it.
 //
+// The API servers notify it of each request. So it does not look at the threads while requests keep coming, and a request ends a quiet
+// period at once. Only a running program and an actor's timer, which tell nobody, are polled.
+//
 // Real containers do not follow the cluster's clock, and advancing it would use up their probes and grace periods. With them, delays are
 // not skipped.
 
@@ -36,6 +39,8 @@ interface Look {
 const lookMs = 10
 /** While others are at work it looks less and less often, so as to leave them the processor. */
 const lookMsMax = 80
+/** Requests that are closer together belong to one burst. */
+const pauseMs = 10
 /** The longest polling interval while the cluster is idle. */
 const silenceMsMax = 250
 /** The quiet before a delay is skipped. If it was too short, somebody has missed a state, as happens in a real cluster. */
@@ -73,6 +78,9 @@ export function settle(cluster: SettlingCluster, params: SettleParams): Promise<
 class Settler {
   readonly #cluster: SettlingCluster
   readonly #groups = new ProcessGroups()
+  /** The calls that are waiting out a quiet period. */
+  readonly #sleepers = new Set<() => void>()
+  #heardAtMs = 0
   #active = { atMs: 0, who: '' }
   #retriesSinceMs: number | undefined
   #vainSkips = 0
@@ -107,7 +115,7 @@ class Settler {
       neededMs = delay === undefined ? quietMs : Math.min(quietMs, stageMs)
       // A timer may fire a little early, which would cost another look.
       const leftMs = Math.max(0, Math.ceil(sinceMs + neededMs - performance.now())) + 1
-      if (isBroken || quietForMs < neededMs) await sleep(Math.min(silenceMsMax, leftMs))
+      if (isBroken || quietForMs < neededMs) await this.#quietFor(Math.min(silenceMsMax, leftMs), untilMs)
       else if (delay !== undefined) await this.#skip(delay)
       else {
         const revision = await this.#revision()
@@ -121,9 +129,26 @@ class Settler {
     // A test may look on, by `client.until`.
     if (user === administrator && ['get', 'list', 'watch'].includes(verb)) return
     this.#work(`${user} asks to ${verb} ${resource}`)
+    this.#heardAtMs = performance.now()
+    for (const wake of this.#sleepers) wake()
     if (!changed) return
     this.#retriesSinceMs = undefined
     this.#vainSkips = 0
+  }
+
+  /** Sleeps for that long. If a request comes first, it returns when the requests pause, or at `untilMs`. */
+  async #quietFor(ms: number, untilMs: number): Promise<void> {
+    await new Promise<void>(resolve => {
+      const wake = (): void => {
+        clearTimeout(timer)
+        this.#sleepers.delete(wake)
+        resolve()
+      }
+      const timer = setTimeout(wake, ms)
+      this.#sleepers.add(wake)
+    })
+    const leftMs = (): number => Math.min(this.#heardAtMs + pauseMs, untilMs) - performance.now()
+    while (leftMs() >= 1) await sleep(leftMs())
   }
 
   /** The quiet begins anew. */
