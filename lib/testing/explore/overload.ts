@@ -7,7 +7,7 @@ import { ExploreError } from './explore-error.js'
 /** What kabuki's client, its control socket and its components say when their counterpart is too slow or gone. */
 const timeouts =
   /socket hang up|ECONNRESET|EPIPE|^aborted$|no response (with)?in \d+ ms|no answer from \S+ in time|written in time|: timeout, |does not (respond|report)|etcdserver: .*timed out/
-/** Bad input can cause these too, such as a CRD that is never established. */
+/** Bad input can cause these too, such as a CRD that is never established, or a step that waits for a broken operator. */
 const waits = /has not settled after|did not meet the condition within|not ready (after|within)/
 const workMs = 30
 const measureMsMax = 300
@@ -21,9 +21,15 @@ export function isOwnFailure(error: unknown): boolean {
   const cause = causeOf(error)
   // The operator's webhooks are the user's.
   if (!(cause instanceof Error) || cause instanceof ExploreError || /webhook/.test(cause.message)) return false
-  if (cause instanceof ApiError) return [429, 504].includes(cause.status) || (cause.status >= 500 && timeouts.test(cause.message))
-  return cause instanceof NotRunning || timeouts.test(cause.message) || (waits.test(cause.message) && overloadText() !== undefined)
+  // An eviction that a disruption budget forbids also gets 429.
+  if (cause instanceof ApiError)
+    return cause.status === 504 || (cause.status >= 429 && (timeouts.test(cause.message) || /too many requests/i.test(cause.message)))
+  return cause instanceof NotRunning || timeouts.test(cause.message)
 }
+
+/** For an error that ends a whole run or the start of a cluster. */
+export const isCausedByLoad = (error: unknown): boolean =>
+  isOwnFailure(error) || (waits.test(String(causeOf(error))) && overloadText() !== undefined)
 
 /** Undefined if the machine is not overloaded. This tries to use a core, because the load average ignores a container's quota. */
 export function overloadText(): string | undefined {

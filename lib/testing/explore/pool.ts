@@ -5,7 +5,7 @@
 import { Rights, type RightsReport } from '../../proof/explore/index.js'
 import { ExploreError } from './explore-error.js'
 import type { SearchOptions } from './options.js'
-import { isOwnFailure, overloadText, ownFailure } from './overload.js'
+import { isCausedByLoad, overloadText, ownFailure } from './overload.js'
 import type { RunSpec } from './run-record.js'
 import { type RunResult, Worker } from './worker.js'
 
@@ -109,16 +109,17 @@ export class Pool {
 
   /** An unknown error means bad input only as long as the same input has never worked. */
   #failed(job: Job, error: unknown): void {
-    const isOwn = !job.signal.aborted && !(error instanceof ExploreError) && (isOwnFailure(error) || this.#hasRun)
-    if (!isOwn) job.reject(error)
-    else if (++job.failures >= failuresMax) job.reject(isOwnFailure(error) ? ownFailure(error, job.failures) : error)
+    const isFinal = job.signal.aborted || error instanceof ExploreError
+    const isOwn = !isFinal && isCausedByLoad(error)
+    if (isFinal || !(isOwn || this.#hasRun)) job.reject(error)
+    else if (++job.failures >= failuresMax) job.reject(isOwn ? ownFailure(error, job.failures) : error)
     else {
       const overload = overloadText()
       if (overload !== undefined) {
         this.size = Math.ceil(this.size * 0.75)
         this.spare = 0
       }
-      if (this.#retries++ === 0) this.notice(`A run is repeated because kabuki's own cluster failed. ${overload ?? ''}`.trim())
+      if (isOwn && this.#retries++ === 0) this.notice(`A run is repeated because kabuki's own cluster failed. ${overload ?? ''}`.trim())
       this.#queues.first.push(job)
     }
   }

@@ -1,0 +1,25 @@
+// Tests which errors `explore` takes for kabuki's own.
+
+import t from 'tap'
+import { ApiError } from '../../lib/testing/client.js'
+import { isOwnFailure, ownFailure } from '../../lib/testing/explore/overload.js'
+
+const inFile = (cause: Error): Error => new Error(`crds: crd.yaml: ${cause.message}`, { cause })
+
+t.test('timeouts and broken connections are its own, and do not name the file that was being applied', async t => {
+  const hangUp = inFile(new Error('socket hang up'))
+  t.ok(isOwnFailure(hangUp))
+  t.notMatch(ownFailure(hangUp, 4).message, 'crd.yaml')
+  t.ok(isOwnFailure(new Error("the store's history cannot be read: control-0/store: it does not respond")))
+  t.ok(isOwnFailure(new ApiError(429, { message: 'Too many requests, please try again later.' })))
+})
+
+t.test("what the API rejects, and a step's own wait, are the user's", async t => {
+  const errors = [
+    inFile(new ApiError(422, { message: 'spec.names.plural: Required value' })),
+    new ApiError(500, { message: 'failed calling webhook "site.example.com": socket hang up' }),
+    new ApiError(429, { message: "Cannot evict pod as it would violate the pod's disruption budget." }),
+    new Error('Site shop did not meet the condition within 30 s: it does not exist')
+  ]
+  t.strictSame(errors.filter(isOwnFailure), [])
+})
