@@ -22,7 +22,8 @@ export const usualTimerMsMax = 35_000
 export function patienceFor({ steps }: Pick<Run, 'steps'>, { patienceMs, shortPatienceMs, leftMs, hasHealedLate }: Allowance): number {
   const codes = steps.at(-1)?.requests.map(({ code }) => code) ?? []
   // It may note a failure in a status before it waits, so that need not be its last write.
-  const mayTryAgain = (codes.at(-1) ?? 0) >= 400 || codes.some(code => code >= 500) || hasHealedLate
+  const wasHit = steps.at(-1)?.requests.some(({ code, fault }) => code >= 500 || (code === 409 && fault !== undefined)) === true
+  const mayTryAgain = (codes.at(-1) ?? 0) >= 400 || wasHit || hasHealedLate
   const isTooShort = leftMs < Math.max(usualTimerMsMax, 2 * shortPatienceMs)
   return mayTryAgain || isTooShort ? patienceMs : Math.min(patienceMs, leftMs)
 }

@@ -141,6 +141,7 @@ export class Recorder {
   }
 }
 
-const hasFailed = ({ denied, fault, code }: HistoryEntry): boolean => denied !== undefined || (fault !== undefined && code === 500)
+const hasFailed = (entry: HistoryEntry): boolean =>
+  entry.denied !== undefined || (entry.fault !== undefined && entry.code === 500 && !isBackground(entry))
 
 const isRead = ({ verb, command, denied }: HistoryEntry): boolean => reads.includes(verb) && command === undefined && denied === undefined

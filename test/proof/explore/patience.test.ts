@@ -24,4 +24,6 @@ t.test('what is left has to do, unless the operator may be waiting for a timer',
     const steps = codes.map(its => ({ requests: its.map(code => ({ code })) }))
     t.equal(patienceFor({ steps }, { ...usual, ...allowance }), ms, name)
   }
+  const requests = [{ code: 409, fault: 'api-1' }, { code: 200 }]
+  t.equal(patienceFor({ steps: [{ requests }] }, usual), 65_000, 'it noted an injected conflict in a status')
 })
