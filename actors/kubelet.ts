@@ -2,7 +2,7 @@
 //
 // Containers outlive it. A kubelet that starts takes over what it finds; pods whose objects are gone are cleaned up.
 
-import { findModule, imageResolver, type ModuleImage } from '../lib/containers/images/index.js'
+import { findModule, imageResolver, type ModuleImage, saysMissing } from '../lib/containers/images/index.js'
 import { type ActorRuntimeOptions, type ContainerEvents, RuncRuntime, runcAddress } from '../lib/containers/runtime/index.js'
 import { SimulatedRuntime } from '../lib/containers/simulated/index.js'
 import { containersThread, StandInRuntime } from '../lib/containers/stand-in/index.js'
@@ -360,7 +360,8 @@ function runtimesOf(ctx: KubeletContext, args: KubeletArgs, { state, changed }: 
   }
   if (args.runtime === 'simulated') {
     const exited = (report: ContainerReport): void => state().workers.exited(report)
-    return new Runtimes([new SimulatedRuntime(ctx as ClientContext, { startDelayMs: args.startDelayMs ?? 0, exited, pull })], isAdded)
+    const options = { startDelayMs: args.startDelayMs ?? 0, exited, pull, isMissing: saysMissing }
+    return new Runtimes([new SimulatedRuntime(ctx as ClientContext, options)], isAdded)
   }
   const machine = machineOf(ctx.self)
   const supervisor = (args.supervisor ?? `root/${machine}`) as Ref<SupervisorProtocol>

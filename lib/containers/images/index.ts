@@ -31,6 +31,7 @@ import { whoami } from './web/whoami.js'
 import { webhookCertgen } from './webhook-certgen.js'
 
 export { parseImage } from '../registry/index.js'
+export { saysMissing } from './missing-tags.js'
 export type { ModuleImage } from './module.js'
 export {
   type Answer,

@@ -12,5 +12,8 @@ const ofTutorials: Readonly<Record<string, readonly string[]>> = {
   'docker.io/jocatalin/kubernetes-bootcamp': ['v10']
 }
 
+/** Whether the tag of an image says that it does not exist. Nobody chooses such a tag by accident. */
+export const saysMissing = (image: string): boolean => saysSo.test(image.slice(image.lastIndexOf(':') + 1)) && image.includes(':')
+
 export const isMissingTag = (repository: string, tag: string): boolean =>
   saysSo.test(tag) || getOwn(ofTutorials, originOf(repository))?.includes(tag) === true

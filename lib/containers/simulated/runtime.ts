@@ -33,6 +33,8 @@ export interface SimulatedRuntimeOptions {
   readonly startDelayMs: number // On the cluster's clock.
   readonly exited: (report: ContainerReport) => void
   readonly pull: (image: string) => Pull
+  /** Every other image with a valid name can be pulled. */
+  readonly isMissing: (image: string) => boolean
 }
 
 const signalNumbers: Partial<Record<SignalName, number>> = { SIGKILL: 9 }
@@ -116,7 +118,7 @@ export class SimulatedRuntime implements ContainerRuntime {
 
   imageStatus(image: string): Flow<Pull> {
     const pulled = this.#options.pull(image)
-    return done(pulled.ok || pulled.reason === 'InvalidImageName' ? pulled : this.standInFor(image))
+    return done(pulled.ok || pulled.reason === 'InvalidImageName' || this.#options.isMissing(image) ? pulled : this.standInFor(image))
   }
 
   pullImage(image: string): Flow<Pull> {

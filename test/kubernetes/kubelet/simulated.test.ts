@@ -31,6 +31,15 @@ t.test('a node registers, renews its lease and keeps its heartbeat', async t => 
   t.not(heartbeat(), before)
 })
 
+t.test('any image can be pulled, unless its tag says that it does not exist', async t => {
+  const cluster = simulated()
+  for (const tag of ['1', 'does-not-exist'])
+    cluster.create(`web-${tag}`, { containers: [{ name: 'web', image: `example.com/web:${tag}` }] })
+  cluster.until('ready', () => cluster.ready('web-1'))
+  cluster.pass(5_000)
+  t.match(cluster.status('web-does-not-exist')?.state?.waiting?.reason, /^(ErrImagePull|ImagePullBackOff)$/)
+})
+
 t.test('a pod becomes Running and Ready', async t => {
   const cluster = simulated({ startDelayMs: 500 })
   cluster.create('web', web)
