@@ -4,6 +4,7 @@
 
 import * as fs from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import type { Plan } from '../lib/proof/explore/index.js'
 import { exploreWith, Pool, type Progress, readWorkload, Search, type SearchOptions } from '../lib/testing/explore/index.js'
 import { median } from './measure.js'
 import { processorMs, residentBytes } from './processor.js'
@@ -74,9 +75,15 @@ async function play(count: number): Promise<Sample[]> {
     deadlineMs: Infinity,
     notice: console.log
   }
-  const repeated = Array.from({ length: Math.ceil(count / plans.length) }, () => plans.map(({ plan }) => ({ ...plan })))
+  const repeated = Array.from({ length: Math.ceil(count / plans.length) }, () =>
+    plans.flatMap(({ plan }) => ('kind' in plan ? { ...(plan as Plan) } : []))
+  )
   try {
-    await new Search(setting, { reference, runs: reference.runs, quietMs: 0 }, repeated.flat().slice(0, count)).runAll(false)
+    await new Search(
+      setting,
+      { reference, runs: reference.runs, quietMs: 0 },
+      { updates: [], faults: repeated.flat().slice(0, count) }
+    ).runAll(false)
   } finally {
     await pool.stop()
   }

@@ -62,6 +62,7 @@ export const define = (command: Command): void =>
     .optionsGroup('Runs:')
     .option('--for <duration>', 'stop after this long; default: when all plans have run', duration(timerMsMax, 1_000))
     .option('--plan <id>', 'run only this plan; * is a wildcard, and none runs without faults; repeatable', repeated(filled))
+    .option('--fields', 'instead of injecting faults, set, change and remove each field that the CRD’s schema describes')
     .option('--list', 'observe the operator and print the plan ids without running the plans')
     .option('--patience <duration>', 'how long an idle operator has to fix a difference; default: 65s', duration(3_600_000, 500))
     .option('--no-cache', 'neither use nor keep a reference in ~/.cache/kabuki/explore')

@@ -12,7 +12,10 @@ import { ExploreProgress } from './progress.js'
 import { readStepsModule } from './steps-module.js'
 
 export interface ExploreFlags
-  extends Pick<ExploreOptions, 'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs' | 'upgradeFrom' | 'inCluster'> {
+  extends Pick<
+    ExploreOptions,
+    'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs' | 'fields' | 'upgradeFrom' | 'inCluster' | 'fields'
+  > {
   readonly crds?: readonly string[]
   readonly rbac?: readonly string[]
   readonly webhooks?: readonly string[]

@@ -1,7 +1,7 @@
 // Runs the oracles on a run. All symptoms of one step form one alarm, led by the symptom that is closest to the cause.
 
 import { addTo } from '../../runtime/std/index.js'
-import { differencesOf } from './differences.js'
+import { differencesOf, withoutMistakes } from './differences.js'
 import { type Oracle, type OracleName, ranks, type StepContext, type Symptom } from './oracle.js'
 import { commands } from './oracles/commands.js'
 import { counts } from './oracles/counts.js'
@@ -103,7 +103,7 @@ function contextOf(reference: Reference, run: Run, step: RecordedStep, phase: Ph
     unseen: before.findLast(({ isUnseen }) => isUnseen),
     isAfterUnseen: before.at(-1)?.isUnseen === true,
     shorter: control && shorterOf(readingOf(reference, control), reading, step),
-    differences: step.isUnseen ? [] : differencesOf(reference, expected, reading.state(phase))
+    differences: step.isUnseen ? [] : withoutMistakes(reference, step, differencesOf(reference, expected, reading.state(phase)))
   }
 }
 

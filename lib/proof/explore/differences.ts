@@ -2,6 +2,7 @@
 
 import type { Difference } from './oracle.js'
 import type { Expected, Reference } from './reference.js'
+import type { RecordedStep } from './run.js'
 import type { State } from './state.js'
 
 export function differencesOf({ anyValue }: Reference, { samples, isOptional }: Expected, state: State): Difference[] {
@@ -23,6 +24,12 @@ export function differencesOf({ anyValue }: Reference, { samples, isOptional }: 
     }
   }
   return found
+}
+
+/** Removes the differences in which the run is right and the reference is not. */
+export function withoutMistakes({ mistakes }: Reference, { name }: RecordedStep, differences: Difference[]): Difference[] {
+  const known = mistakes?.get(name) ?? []
+  return differences.filter(({ key, path, actual }) => !known.some(one => one.key === key && one.path === path && one.expected === actual))
 }
 
 export const isMissing = ({ path, expected, actual }: Difference): boolean => path === undefined && Number(actual) < Number(expected)

@@ -36,6 +36,10 @@ export interface Finding {
   readonly isMendedByRestart?: boolean
   /** Unset if no fault is to blame. */
   readonly plan?: Plan
+  /** The update plan that showed it. */
+  readonly change?: { readonly id: string; readonly text: string }
+  /** Two versions of an object, as YAML. Updating from the first to the second, and back, shows it. */
+  readonly manifests?: readonly [string, string]
   readonly withFault: Repeats
   readonly withoutFault: Repeats
   readonly otherPlans: readonly string[]

@@ -31,7 +31,7 @@ export function harmOf({ reading, phase, expected }: StepContext, difference: Di
 }
 
 /** Describes the request that the operator is stuck on: its last failed one, if that failed repeatedly with no success since. */
-function keepsFailing(reading: Reading, { requests }: Phase): string | undefined {
+export function keepsFailing(reading: Reading, { requests }: Phase): string | undefined {
   const last = requests.findLast(({ code, fault }) => code >= 400 && fault === undefined)
   if (last === undefined) return undefined
   const text = reading.textOf(last)

@@ -43,6 +43,8 @@ export type OracleName =
   | 'finalizer'
   | 'left-over'
   | 'state'
+  | 'update'
+  | 'recovery'
   | 'restart'
   | 'upgrade'
   | 'counts'

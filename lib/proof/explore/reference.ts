@@ -5,6 +5,7 @@
 
 import { addTo } from '../../runtime/std/index.js'
 import { countersOf } from './counters.js'
+import type { Difference } from './oracle.js'
 import { patternsOf, wordsFilling } from './patterns.js'
 import { plainVocabulary, Reading, type Vocabulary } from './reading.js'
 import type { RecordedStep, Run } from './run.js'
@@ -22,6 +23,8 @@ export interface Reference {
   readonly anyValue: ReadonlySet<string>
   /** Keyed by step name. */
   readonly steps: ReadonlyMap<string, Expected>
+  /** By step, where the reference differs from a fresh start with the same spec. A run that is like the fresh start is right. */
+  readonly mistakes?: ReadonlyMap<string, readonly Difference[]>
 }
 
 export interface Expected {
@@ -108,6 +111,9 @@ export function readingOf({ vocabulary }: Reference, run: Run): Reading {
 
 /** Returns an object's name with its random parts replaced by `*`. */
 export const plainName = (reference: Reference, run: Run, name: string): string => readingOf(reference, run).names.name(name)
+
+/** Returns the text without the values that Secrets had in the run. */
+export const redacted = (reference: Reference, run: Run, text: string): string => readingOf(reference, run).names.withoutSecrets(text)
 
 /**
  * Returns a run's last state as one string, which writes to timestamps, counters and ignored fields do not change. A run with a reference

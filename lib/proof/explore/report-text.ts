@@ -8,6 +8,7 @@ import { hasFired, type Refusal, type Report, type ReportedFinding, type Reporte
 const width = 80
 const labelWidth = 11
 const listedMax = 20
+const manifestLinesMax = 14
 
 export function reportText(report: Report, { listsUnused = false } = {}): string {
   if (report.error !== undefined) return refusalText(report.error)
@@ -22,8 +23,8 @@ export function reportText(report: Report, { listsUnused = false } = {}): string
     learntLines(report),
     ended === 'listed' ? ['Plans, in the order they run', ...plans.map(({ id }) => `  ${id}`)] : [],
     rightsLines(report, listsUnused),
-    list('Plans whose fault did not fire', idsOf(plans, 'not-fired')),
-    list('Undecided plans', plans.filter(({ outcome }) => outcome === 'undecided').map(withReason)),
+    list('Plans whose fault did not fire', withOutcome(plans, 'not-fired')),
+    list('Undecided plans', withOutcome(plans, 'undecided')),
     summaryLines(report)
   ]
   return printable(sections.flatMap(lines => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n'))
@@ -46,9 +47,8 @@ function list(heading: string, items: readonly string[], max = listedMax): strin
 }
 
 const idsIn = (things: readonly { readonly id: string }[]): string[] => things.map(({ id }) => id)
-const idsOf = (plans: readonly ReportedPlan[], wanted: ReportedPlan['outcome']): string[] =>
-  idsIn(plans.filter(({ outcome }) => outcome === wanted))
-const withReason = ({ id, why }: ReportedPlan): string => (why === undefined ? id : `${id}: ${why}`)
+const withOutcome = (plans: readonly ReportedPlan[], wanted: ReportedPlan['outcome']): string[] =>
+  plans.filter(({ outcome }) => outcome === wanted).map(({ id, why }) => (why === undefined ? id : `${id}: ${why}`))
 
 function learntLines({ steps, references, masks }: Report): string[] {
   if (references === 0) return []
@@ -73,26 +73,36 @@ function rightsLines({ rights, plans }: Report, listsUnused: boolean): string[] 
 }
 
 export function findingLines(heading: string, finding: ReportedFinding): string[] {
-  const { id, title, step, differences, harm, plan, log, trace, replay } = finding
+  const { id, title, step, differences, harm, plan, change, manifests, log, trace, steps, replay } = finding
+  const fault = plan === undefined ? 'None. This happens without a fault.' : `In step ${plan.step}, ${plan.fault}.`
   return [
     ...hanging(`${heading}  `, title),
-    ...field('fault', plan === undefined ? 'None. This happens without a fault.' : `In step ${plan.step}, ${plan.fault}.`),
+    ...(change === undefined ? field('fault', fault) : field('change', change.text)),
     ...field('why', plan?.why),
     ...field('harm', harm),
     ...field('after', `step ${step}`),
     ...differences.flatMap((line, at) => hanging(label(at === 0 ? 'differs' : ''), line, labelWidth + 2)),
     ...field('repeats', repeatsOf(finding)),
+    ...manifestLines(manifests),
     ...unbroken('id', id),
+    ...unbroken('steps', steps),
     ...unbroken('log', log),
     ...unbroken('trace', trace),
-    ...(replay === undefined ? unbroken('plan', plan?.id) : unbroken('replay', replay))
+    ...(replay === undefined ? unbroken('plan', (plan ?? change)?.id) : unbroken('replay', replay))
   ]
 }
 
-const noteLines = ({ title, why, plan, log }: ReportedFinding): string[] => [
+/** Longer manifests are only in the steps file and in JSON. */
+function manifestLines(manifests: readonly string[] = []): string[] {
+  const both = manifests.map(text => text.trimEnd().split('\n'))
+  if (both.some(lines => lines.length > manifestLinesMax)) return []
+  return both.flatMap((lines, which) => lines.flatMap((line, at) => unbroken(at > 0 ? '' : which === 0 ? 'before' : 'changed', line)))
+}
+
+const noteLines = ({ title, why, plan, change, log }: ReportedFinding): string[] => [
   ...hanging('Note'.padEnd(labelWidth), title),
   ...field('why', why),
-  ...unbroken('plan', plan?.id),
+  ...unbroken('plan', (plan ?? change)?.id),
   ...unbroken('log', log)
 ]
 
@@ -127,9 +137,22 @@ function summaryLines(report: Report): string[] {
   const cut =
     ended === 'time' ? ['The time limit was reached.'] : ended === 'interrupted' && report.result === 'failed' ? ['Interrupted.'] : []
   const played = ended === 'listed' || plans.length === 0 ? [] : [`${counted(plans.length, 'plan')}: ${counts.join(', ')}.`]
-  return [...notices, [...played, ...cut].join(' '), leftOutOf(report), `${verdictOf(report)} (${formatDuration(tookMs)})`]
+  return [
+    ...notices,
+    [...played, ...cut].join(' '),
+    leftOutOf(report),
+    fieldsText(report),
+    `${verdictOf(report)} (${formatDuration(tookMs)})`
+  ]
     .filter(text => text !== '')
     .flatMap(text => hanging('', text))
+}
+
+function fieldsText({ fields, ended }: Report): string {
+  if (fields === undefined || ended === 'listed') return ''
+  const { tried, untried, rejected } = fields
+  const rest = rejected.length === 0 ? '' : ` The API accepted no value for ${rejected.length} more.`
+  return `${tried.length} of ${counted(tried.length + untried.length, 'field')} tried.${rest}`
 }
 
 /** Counts the plans that did not run by their kind, which is the first part of the id. */

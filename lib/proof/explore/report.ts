@@ -28,12 +28,23 @@ export interface Report {
   /** Accepted ids that no plan reproduced. This is empty unless all plans ran. */
   readonly notFound: readonly string[]
   readonly plans: readonly ReportedPlan[]
+  /** Set with `--fields`. */
+  readonly fields?: ReportedFields
   readonly rights?: RightsReport
   /** Messages about anything that limited the exploration. */
   readonly notices: readonly string[]
   /** The reasons why the exploration cannot pass even if it has no findings. */
   readonly doubts: readonly string[]
   readonly error?: Refusal
+}
+
+export interface ReportedFields {
+  /** The fields that at least one plan has edited, as `.spec.size`. With several objects, the kind comes first. */
+  readonly tried: readonly string[]
+  /** The fields whose plans did not run to their end. */
+  readonly untried: readonly string[]
+  /** The fields for which the API accepted no value. */
+  readonly rejected: readonly string[]
 }
 
 export interface ReportedFinding {
@@ -47,6 +58,10 @@ export interface ReportedFinding {
   readonly why?: string
   /** Unset if the problem occurs without a fault. */
   readonly plan?: { readonly id: string; readonly step: string; readonly fault: string; readonly why: string }
+  /** The update plan that showed the problem. It has no fault. */
+  readonly change?: { readonly id: string; readonly text: string }
+  /** Two small versions of the object, as YAML. Applying the first, the second and the first again shows the problem. */
+  readonly manifests?: readonly [string, string]
   readonly withFault: Repeats
   readonly withoutFault: Repeats
   readonly isMendedByRestart?: boolean
@@ -55,6 +70,8 @@ export interface ReportedFinding {
   readonly replay?: string
   readonly log?: string
   readonly trace?: string
+  /** A file with the manifests, which can be passed as steps. */
+  readonly steps?: string
 }
 
 export interface ReportedPlan {
@@ -80,9 +97,15 @@ export interface Explored {
   readonly reference:
     | { readonly runs: readonly { readonly steps: readonly { readonly name: string }[] }[]; readonly masks: readonly string[] }
     | undefined
-  readonly plans: readonly { readonly plan: Plan; readonly outcome: ReportedPlan['outcome']; readonly ms: number; readonly why?: string }[]
+  readonly plans: readonly {
+    readonly plan: Pick<Plan, 'id' | 'text'> & { readonly field?: string }
+    readonly outcome: ReportedPlan['outcome']
+    readonly ms: number
+    readonly why?: string
+  }[]
   readonly findings: readonly Finding[]
   readonly rights?: RightsReport
+  readonly rejectedFields?: readonly string[]
   readonly notices: readonly string[]
   readonly ms: number
 }
@@ -90,16 +113,16 @@ export interface Explored {
 export interface Reporting {
   /** Ids of findings. */
   readonly accepted: readonly string[]
-  /** Whether all plans were asked for, some, or only their list. */
-  readonly asked: 'all' | 'some' | 'list'
+  /** Whether all plans were asked for, some, only runs without faults, or only their list. */
+  readonly asked: 'all' | 'some' | 'none' | 'list'
   /** Returns the replay command and the file paths for a finding. */
-  readonly pointers: (finding: Finding) => Pick<ReportedFinding, 'replay' | 'log' | 'trace'>
+  readonly pointers: (finding: Finding) => Pick<ReportedFinding, 'replay' | 'log' | 'trace' | 'steps'>
 }
 
 /** At the time limit, a verdict needs half of the plans or this many, whichever is fewer. The likeliest plans run first. */
 const enoughPlans = 50
 
-export const hasFired = ({ outcome }: ReportedPlan): boolean => outcome !== 'not-fired' && outcome !== 'not-played'
+export const hasFired = ({ outcome }: Pick<ReportedPlan, 'outcome'>): boolean => outcome !== 'not-fired' && outcome !== 'not-played'
 
 /** For an exploration that did not begin. */
 export const refusedReport = (error: Refusal, tookMs: number): Report => ({
@@ -123,29 +146,41 @@ export function reportOf(explored: Explored, { accepted, asked, pointers }: Repo
     masks: reference?.masks ?? [],
     ...{ findings: those('finding'), unconfirmed: those('unconfirmed'), accepted: those('accepted'), notes: those('note') },
     notFound: ended === 'done' && asked === 'all' ? accepted.filter(id => !found.has(id)) : [],
-    ...{ plans, ...(rights && reference && { rights }), notices }
+    ...{ plans, ...fieldsOf(explored), ...(rights && reference && { rights }), notices }
   } as const
   const unlearnt = `stopped before learning what the operator does${ended === 'time' ? '; increase --for' : ''}`
   const doubts = reference === undefined ? [unlearnt] : doubtsOf(facts, asked)
   return { result: facts.findings.length > 0 ? 'failed' : doubts.length > 0 ? 'error' : 'passed', ...facts, doubts }
 }
 
-function doubtsOf({ ended, plans, unconfirmed, accepted }: Omit<Report, 'result' | 'doubts'>, asked: Reporting['asked']): string[] {
+function fieldsOf({ plans, rejectedFields: rejected }: Explored): Pick<Report, 'fields'> {
+  if (rejected === undefined) return {}
+  const tried = new Set(plans.filter(hasFired).flatMap(({ plan }) => plan.field ?? []))
+  const untried = new Set(plans.flatMap(({ plan }) => plan.field ?? []).filter(field => !tried.has(field)))
+  return { fields: { tried: [...tried], untried: [...untried], rejected } }
+}
+
+function doubtsOf(
+  { ended, plans: all, fields, unconfirmed, accepted }: Omit<Report, 'result' | 'doubts'>,
+  asked: Reporting['asked']
+): string[] {
   if (ended === 'listed') return []
   // The alarms of these plans are counted as such.
-  const alarmed = new Set([...unconfirmed, ...accepted].flatMap(({ plan, otherPlans }) => [plan?.id, ...otherPlans]))
-  const undecided = plans.filter(({ id, outcome }) => outcome === 'undecided' && !alarmed.has(id)).length
+  const alarmed = new Set([...unconfirmed, ...accepted].flatMap(({ plan, change, otherPlans }) => [(plan ?? change)?.id, ...otherPlans]))
+  const undecided = all.filter(({ id, outcome }) => outcome === 'undecided' && !alarmed.has(id)).length
+  // A few updates that pass say nothing about faults or fields.
+  const plans = all.filter(({ id }) => !id.startsWith('update:'))
   const fired = plans.filter(hasFired).length
   // More time would not make the others fire.
   const needed = Math.min(enoughPlans, Math.ceil(plans.filter(({ outcome }) => outcome !== 'not-fired').length / 2))
   const isTooFew = ended === 'time' && fired < needed
-  const wantsNoFault = asked === 'some' && plans.length === 0 && ended === 'done'
+  const wantsNoFault = plans.length === 0 && ended === 'done' && (asked === 'none' || (asked === 'some' && all.some(hasFired)))
   return [
     ended === 'interrupted' && 'the run was interrupted',
     unconfirmed.length > 0 && `${counted(unconfirmed.length, 'alarm')} could not be confirmed in time`,
     undecided > 0 && `${counted(undecided, 'plan')} stayed undecided`,
     isTooFew && `time ran out after ${fired} of ${counted(plans.length, 'plan')}, and passing requires ${needed}; increase --for`,
-    fired === 0 && !isTooFew && !wantsNoFault && 'no fault fired'
+    fired === 0 && !isTooFew && !wantsNoFault && (fields === undefined ? 'no fault fired' : 'no field could be tried')
   ].filter(doubt => doubt !== false)
 }
 
@@ -156,6 +191,8 @@ function reportedFinding(finding: Finding): ReportedFinding {
     ...(harm !== undefined && { harm }),
     ...(why !== undefined && { why }),
     ...(plan !== undefined && { plan: { id: plan.id, step: plan.step, fault: plan.text, why: plan.why } }),
+    ...(finding.change && { change: finding.change }),
+    ...(finding.manifests && { manifests: finding.manifests }),
     ...{ withFault, withoutFault, otherPlans },
     ...(isMendedByRestart !== undefined && { isMendedByRestart })
   }

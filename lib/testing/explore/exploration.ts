@@ -4,16 +4,15 @@
 
 import { setMaxListeners } from 'node:events'
 import { availableParallelism, freemem } from 'node:os'
-import { outlineOf, type Plan, plainName, plansOf, type Reference, type Run } from '../../proof/explore/index.js'
-import { matchesGlob } from '../../runtime/std/index.js'
 import { canIsolate } from '../run/namespaces.js'
-import { ExploreError } from './explore-error.js'
 import { keep, searchKept } from './kept-search.js'
 import { type LateWrite, type Learned, learnFrom, probe } from './learning.js'
 import type { Exploration, SearchOptions } from './options.js'
 import { overloadText } from './overload.js'
+import { plansFor } from './plan-choice.js'
 import { Pool } from './pool.js'
 import { marginMs, Search, type Setting } from './search.js'
+import { type FieldPlans, fieldPlansOf } from './updates/field-plans.js'
 
 /** kopf retries a failed handler after 60 s. */
 const patienceDefaultMs = 65_000
@@ -24,7 +23,6 @@ const learningRoundsMax = 3
 const jobsPerCore = 4
 const jobsDefaultMax = 24
 const bytesPerJob = 500 << 20
-const suggestionsMax = 5
 
 export async function exploreWith(given: SearchOptions): Promise<Exploration> {
   const beganMs = performance.now()
@@ -55,7 +53,7 @@ export async function exploreWith(given: SearchOptions): Promise<Exploration> {
     await pool.stop()
   }
   const { search } = explorer
-  const findings = search?.trials.findings ?? []
+  const findings = search?.findings ?? []
   const { rights } = pool
   const plans = search?.resultsBy(findings) ?? []
   return {
@@ -65,6 +63,7 @@ export async function exploreWith(given: SearchOptions): Promise<Exploration> {
     findings,
     notices,
     ...(rights && { rights }),
+    ...(explorer.fields && { rejectedFields: explorer.fields.rejected }),
     ms: performance.now() - beganMs
   }
 }
@@ -78,6 +77,7 @@ const defaultJobs = (): number =>
 class Explorer {
   /** The latest search. Earlier ones are discarded. */
   search: Search | undefined
+  fields: FieldPlans | undefined
   readonly #setting: Setting
 
   constructor(setting: Setting) {
@@ -99,7 +99,7 @@ class Explorer {
     }
     let quietMs = Math.max(Math.min(firstQuietMs, patienceMs), silenceMs > marginMs ? silenceMs + marginMs : 0)
     for (let count = 1; ; count++) {
-      const learned = await learnFrom(pool, options, quietMs, signal)
+      const [learned] = await Promise.all([learnFrom(pool, options, quietMs, signal), this.#planFields()])
       if ('reference' in learned) keep(this.#setting, learned, fixedPorts)
       const late = 'reference' in learned ? await this.#search(learned, fixedPorts.length > 0, count < learningRoundsMax) : learned
       if (late === undefined) return
@@ -110,37 +110,18 @@ class Explorer {
     }
   }
 
+  async #planFields(): Promise<void> {
+    const { pool, options, signal } = this.#setting
+    if (options.fields === true) this.fields ??= await fieldPlansOf(pool, options, signal)
+  }
+
   async #search(learned: Learned, isAlone: boolean, checksLateWrites: boolean, setting = this.#setting): Promise<LateWrite | undefined> {
     const { options } = this.#setting
-    const plans = plansFor(learned.reference, options).filter(({ kind }) => kind !== 'leader' || !isAlone)
-    options.onProgress?.({ type: 'planned', plans: plans.length, reference: learned.reference })
+    await this.#planFields()
+    const { updates, faults } = plansFor(learned.reference, options, this.fields?.plans)
+    const plans = { updates, faults: faults.filter(({ kind }) => kind !== 'leader' || !isAlone) }
+    options.onProgress?.({ type: 'planned', plans: updates.length + plans.faults.length, reference: learned.reference })
     this.search = new Search(setting, learned, plans)
     return options.isListOnly ? undefined : this.search.runAll(checksLateWrites)
   }
-}
-
-function plansFor(reference: Reference, { plans: patterns, upgradeFrom }: SearchOptions): readonly Plan[] {
-  const plansBy = (runs: readonly Run[]): Plan[] =>
-    plansOf(
-      { ...outlineOf(runs, (run, name) => plainName(reference, run, name)), hasOldVersion: upgradeFrom !== undefined },
-      { allGoOn: patterns !== undefined }
-    )
-  const plans = plansBy(reference.runs)
-  if (patterns === undefined) return plans
-  // A write that was in every reference run when the id was printed may be in only some of them this time.
-  const rare = reference.runs.flatMap(run => plansBy([run]))
-  const missing = patterns.filter(pattern => pattern !== 'none' && !plans.some(({ id }) => matchesGlob(pattern, id)))
-  const unknown = missing.find(pattern => !rare.some(({ id }) => id === pattern))
-  if (unknown === undefined) {
-    const chosen = plans.filter(({ id }) => patterns.some(pattern => matchesGlob(pattern, id)))
-    return [...chosen, ...[...new Set(missing)].flatMap(pattern => rare.find(({ id }) => id === pattern) ?? [])]
-  }
-  const words = unknown.split(':')
-  const likeness = ({ id }: Plan): number => id.split(':').filter(word => words.includes(word)).length
-  const near = plans.toSorted((a, b) => likeness(b) - likeness(a)).slice(0, suggestionsMax)
-  throw new ExploreError(
-    'no-such-plan',
-    `unknown plan ${unknown}`,
-    `--list shows all plans. The closest matches are:\n${near.map(({ id }) => id).join('\n')}`
-  )
 }

@@ -12,6 +12,7 @@ type Reason =
   | 'restless'
   | 'disagree'
   | 'no-such-plan'
+  | 'no-fields'
   | 'old-version'
   | 'overloaded'
 

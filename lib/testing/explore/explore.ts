@@ -40,6 +40,8 @@ export interface ExploreOptions
   readonly cache?: string
   /** The ids of the plans to run, where `*` matches anything. Default: all plans. */
   readonly plans?: readonly string[]
+  /** Sets, changes and removes the fields of the custom objects, as their schemas allow, instead of injecting faults. */
+  readonly fields?: boolean
   readonly forMs?: number
   readonly patienceMs?: number
   readonly jobs?: number
@@ -62,7 +64,7 @@ export interface CommandLine {
 const acceptBytesMax = 1 << 20
 const optionNames = [
   ...['command', 'steps', 'crds', 'rbac', 'webhooks', 'namespace', 'env', 'isolate', 'setup', 'cluster', 'always', 'eventually', 'ignore'],
-  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster', 'cache']
+  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster', 'cache', 'fields']
 ]
 
 export async function explore(options: ExploreOptions): Promise<ExploreReport> {
@@ -120,10 +122,10 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
     { ...exploration, notices },
     {
       accepted,
-      asked: told.isListOnly === true ? 'list' : rest.plans === undefined ? 'all' : 'some',
+      asked: told.isListOnly === true ? 'list' : rest.plans === undefined ? 'all' : rest.plans.every(id => id === 'none') ? 'none' : 'some',
       pointers: finding => ({
         ...(replay && {
-          replay: replay(finding.plan?.id ?? 'none')
+          replay: replay((finding.plan ?? finding.change)?.id ?? 'none')
             .map(shellWord)
             .join(' ')
         }),
@@ -135,7 +137,18 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
 
 /** Every option is part of the key, except those that only select plans or shape the report. */
 function cacheOf(options: ExploreOptions, workload: Workload, program: RunOptions): ReferenceCache | undefined {
-  const { cache, plans: _, forMs: _for, jobs: _jobs, accept: _accept, out: _out, signal: _signal, upgradeFrom: _old, ...rest } = options
+  const {
+    cache,
+    plans: _,
+    forMs: _for,
+    jobs: _jobs,
+    accept: _accept,
+    out: _out,
+    signal: _signal,
+    upgradeFrom: _old,
+    fields: _fields,
+    ...rest
+  } = options
   if (cache === undefined) return undefined
   const { words } = readCommand(options.command, program)
   return new ReferenceCache(cache, [rest, workload, readInstallation(program)], [...words, ...Object.values(options.env ?? {})])
@@ -167,6 +180,8 @@ function refuseMalformed(options: ExploreOptions): void {
       'always and eventually must be objects of functions, keyed by the name of the invariant'
     ],
     [['undefined', 'string'].includes(typeof options.cache), 'cache must be the path of a folder'],
+    [['undefined', 'boolean'].includes(typeof options.fields), 'fields must be true or false'],
+    [options.fields !== true || options.upgradeFrom === undefined, 'fields and an upgrade cannot be explored in one run: pass one of them'],
     [all(env, 'string'), 'env must be an object of strings'],
     [isLength(options.forMs) && isLength(options.patienceMs), 'forMs and patienceMs must be numbers above 0'],
     [Number.isInteger(jobs) && jobs >= 1 && jobs <= jobsMax, `jobs must be a whole number from 1 to ${jobsMax}`]

@@ -1,4 +1,4 @@
-// Writes the operator's log and the trace for a finding.
+// Writes the operator's log, the trace and any manifests for a finding.
 //
 // The files are named after the finding's id, so a later exploration overwrites only the files of the same finding.
 
@@ -12,13 +12,20 @@ const hashLength = 6
 const ownerOnly = { mode: 0o600 } // An operator may log what a Secret holds.
 
 /** A write error goes to `onFailure`, so that a full disk does not cost the user the report. */
-export function writeFindingFiles(folder: string, finding: Finding, onFailure: (text: string) => void): { log?: string; trace?: string } {
+export function writeFindingFiles(
+  folder: string,
+  finding: Finding,
+  onFailure: (text: string) => void
+): { log?: string; trace?: string; steps?: string } {
   const name = join(folder, `${finding.oracle}-${hexOf(sha256(finding.id)).slice(0, hashLength)}`)
   const [log, trace] = [`${name}.log`, `${name}.trace`]
   try {
     writeFileSync(log, logOf(finding), ownerOnly)
     writeFileSync(trace, traceOf(finding), ownerOnly)
-    return { log, trace }
+    if (finding.manifests === undefined) return { log, trace }
+    const [first, second] = finding.manifests
+    writeFileSync(`${name}.yaml`, [first, second, first].join('---\n'), ownerOnly)
+    return { log, trace, steps: `${name}.yaml` }
   } catch (error) {
     onFailure(`Could not write the log and trace ${name}: ${(error as Error).message}`)
     return {}

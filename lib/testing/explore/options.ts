@@ -26,6 +26,8 @@ export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually
   readonly jobs?: number
   /** The ids of the plans to run, where `*` matches anything. `none` stands for a few runs without a fault. */
   readonly plans?: readonly string[]
+  /** Edits the fields of the custom objects instead of injecting faults. */
+  readonly fields?: boolean
   /** How long an idle operator gets to fix a difference before it becomes a finding. */
   readonly patienceMs?: number
   /** Learns and lists the plans, but runs none of them. */
@@ -61,13 +63,15 @@ export interface Exploration {
   readonly plans: readonly PlanResult[]
   readonly findings: readonly Finding[]
   readonly notices: readonly string[]
+  /** With `fields`, the fields for which the API accepted no value. */
+  readonly rejectedFields?: readonly string[]
   /** Set only if the operator ran with its own roles. */
   readonly rights?: RightsReport
   readonly ms: number
 }
 
 export interface PlanResult {
-  readonly plan: Plan
+  readonly plan: Pick<Plan, 'id' | 'text' | 'step' | 'lastStep' | 'skips'> & { readonly field?: string }
   /** `undecided` means that the runner failed, or that there was no time to confirm an alarm. `why` says which. */
   readonly outcome: 'passed' | 'alarm' | 'not-fired' | 'undecided' | 'not-played'
   readonly ms: number

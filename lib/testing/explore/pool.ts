@@ -126,7 +126,7 @@ export class Pool {
 
   async #runOn(worker: Worker, job: Job): Promise<RunResult> {
     const spec = job.spec()
-    const patient = spec.patienceMs >= longWaitMs && spec.plan !== undefined ? 1 : 0
+    const patient = spec.patienceMs >= longWaitMs && (spec.plan ?? spec.route) !== undefined ? 1 : 0
     this.#patient += patient
     this.#hire()
     const result = await worker.run(spec, job.signal).finally(() => {

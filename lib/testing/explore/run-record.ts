@@ -3,12 +3,13 @@
 import { brokenNow } from '../../proof/check/index.js'
 import { isExpected, type Mark, type Phase, type Plan, type RecordedStep, type Reference, type Run } from '../../proof/explore/index.js'
 import type { Violation } from '../check.js'
-import type { SearchOptions } from './options.js'
+import type { SearchOptions, Step } from './options.js'
 import type { Position, Recorder } from './recorder.js'
 
 export interface RunSpec {
   readonly plan?: Plan
   readonly omitted?: string
+  readonly route?: Route
   /** Unset while the reference is being learned. Each step then ends when the operator has been idle for `patienceMs`. */
   readonly reference?: Reference
   readonly patienceMs: number
@@ -18,6 +19,14 @@ export interface RunSpec {
   readonly firstWriteMs?: number
   /** How long to wait for late writes after the last step seems to be over. */
   readonly lateWaitMs?: number
+}
+
+/** Steps that replace the user's. No steps are added after them. */
+export interface Route {
+  readonly steps: readonly Step[]
+  /** The names of the steps that are not compared with the reference. Each ends when `isDone` says so, or the patience expires. */
+  readonly own?: readonly string[]
+  isDone?(run: Run, quietMs: number): boolean
 }
 
 export const hasActed = ({ role, requests, commands }: RecordedStep): boolean =>

@@ -58,7 +58,10 @@ export class Runner implements RunState {
     const always = watched.filter(resource => others.every(other => other.includes(resource)))
     this.operator = new Supervision(environment.operator, recorder, always, (what, text) => this.record.mark(what, text))
     this.record = new RunRecord(spec, environment.options, recorder, this.operator.exits)
-    this.#script = [{ name: 'start', role: 'start', apply: () => this.operator.start() }, ...userSteps(environment.options.steps)]
+    this.#script = [
+      { name: 'start', role: 'start', apply: () => this.operator.start() },
+      ...userSteps((spec.route ?? environment.options).steps)
+    ]
   }
 
   /** The name of the next step, or undefined if there is none or the last one ended in a wrong state. */
@@ -66,7 +69,7 @@ export class Runner implements RunState {
     const { steps, step } = this.record
     if (this.#isWrong || (steps.length > 0 && step.name === this.spec.lastStep)) return undefined
     if (this.spec.firstWriteMs !== undefined && steps.some(hasActed)) return undefined
-    if (steps.length === this.#script.length && step.role === 'user') {
+    if (steps.length === this.#script.length && step.role === 'user' && this.spec.route === undefined) {
       const hasRest = this.spec.reference?.runs[0]?.steps.some(({ name }) => name === 'delete-rest')
       this.#script.push(...closingSteps(this.environment.options.steps, this.recorder, hasRest))
     }
@@ -127,7 +130,8 @@ export class Runner implements RunState {
     record.noteBroken(record.unmet())
     record.endStep(false, isRight ? [] : await this.#unwatched())
     this.#isWrong = !isRight
-    if (!isRight && this.spec.reference !== undefined && record.steps.at(-1)?.isAtRest) await this.restart()
+    if (!isRight && this.spec.reference !== undefined && this.spec.route === undefined && record.steps.at(-1)?.isAtRest)
+      await this.restart()
     return isRight
   }
 

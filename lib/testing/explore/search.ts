@@ -18,6 +18,8 @@ import type { Pool, Urgency } from './pool.js'
 import type { RunSpec } from './run-record.js'
 import { lateWritesMax } from './step-waits.js'
 import { type TrialRunner, Trials } from './trials.js'
+import type { UpdatePlan } from './updates/update-plans.js'
+import { UpdateTrials } from './updates/update-trials.js'
 import type { RunResult } from './worker.js'
 
 export interface Setting {
@@ -30,6 +32,11 @@ export interface Setting {
   notice(text: string): void
 }
 
+export interface Plans {
+  readonly updates: readonly UpdatePlan[]
+  readonly faults: readonly Plan[]
+}
+
 const shortPatienceMsMin = 4_000
 /** For a timer's jitter. */
 export const marginMs = 2_000
@@ -38,10 +45,12 @@ const plainRuns = 8
 
 export class Search implements TrialRunner {
   readonly trials: Trials
+  readonly #updates: UpdateTrials
+  readonly #plans: Plans
   readonly shortPatienceMs: number
   readonly #setting: Setting
   readonly #learned: Learned
-  readonly #results: Map<Plan, PlanResult>
+  readonly #results: Map<PlanResult['plan'], PlanResult>
   /** The longest time that the operator took to recover from each kind of plan. */
   readonly #healsMs = new Map<PlanKind, number>()
   readonly #told = new Set<string>()
@@ -52,13 +61,19 @@ export class Search implements TrialRunner {
   #lateWaitEndsMs = 0
   #late: LateWrite | undefined
 
-  constructor(setting: Setting, learned: Learned, plans: readonly Plan[]) {
+  constructor(setting: Setting, learned: Learned, plans: Plans) {
+    this.#plans = plans
     this.#setting = setting
     this.#learned = learned
-    this.#results = new Map(plans.map(plan => [plan, { plan, outcome: 'not-played', ms: 0 }]))
+    this.#results = new Map([...plans.updates, ...plans.faults].map(plan => [plan, { plan, outcome: 'not-played', ms: 0 }]))
     this.#signal = AbortSignal.any([setting.signal, this.#ending.signal])
     this.shortPatienceMs = Math.min(setting.patienceMs, Math.max(shortPatienceMsMin, learned.quietMs))
     this.trials = new Trials(learned, setting.options.ignore ?? [], this)
+    this.#updates = new UpdateTrials(this, setting.options.steps)
+  }
+
+  get findings(): Finding[] {
+    return [...this.#updates.findings, ...this.trials.findings]
   }
 
   /** Resolves when all plans have run or the signal aborts. If a late write is missing from the reference, it resolves to that write. */
@@ -69,7 +84,8 @@ export class Search implements TrialRunner {
       ...(checksLateWrites ? steps.map(({ name }) => this.#waitForLateWrites(name)) : []),
       ...runs.map(run => this.#judge(run)),
       ...Array.from({ length: this.#setting.options.plans?.includes('none') ? plainRuns : 0 }, () => this.#runWithoutFault()),
-      ...[...this.#results.keys()].map(plan => this.#try(plan))
+      ...this.#plans.updates.map(plan => this.#tryUpdate(plan)),
+      ...this.#plans.faults.map(plan => this.#try(plan))
     ]
     const failure = (await Promise.allSettled(tasks)).find(one => one.status === 'rejected')
     if (failure !== undefined && !this.#signal.aborted)
@@ -80,7 +96,9 @@ export class Search implements TrialRunner {
   /** A plan still passes if its alarm did not repeat or cannot be fixed. */
   resultsBy(findings: readonly Finding[]): PlanResult[] {
     const idsOf = (verdict: Finding['verdict']): Set<string | undefined> =>
-      new Set(findings.filter(one => one.verdict === verdict).flatMap(({ plan, otherPlans }) => [plan?.id, ...otherPlans]))
+      new Set(
+        findings.filter(one => one.verdict === verdict).flatMap(({ plan, change, otherPlans }) => [(plan ?? change)?.id, ...otherPlans])
+      )
     const [found, unconfirmed] = [idsOf('finding'), idsOf('unconfirmed')]
     return [...this.#results.values()].map(result => {
       if (found.has(result.plan.id)) return { ...result, outcome: 'alarm' }
@@ -96,7 +114,7 @@ export class Search implements TrialRunner {
     const { patienceMs, deadlineMs } = this.#setting
     const leftMs = deadlineMs - performance.now() - run.ms - marginMs
     const allowedMs = patienceFor(run, { patienceMs, shortPatienceMs: this.shortPatienceMs, leftMs, hasHealedLate: this.#healsMs.size > 0 })
-    if (run.plan !== undefined) this.#confirmedByMs = Math.max(this.#confirmedByMs, performance.now() + allowedMs + run.ms)
+    this.#confirmedByMs = Math.max(this.#confirmedByMs, performance.now() + allowedMs + run.ms)
     return allowedMs
   }
 
@@ -129,7 +147,19 @@ export class Search implements TrialRunner {
     await Promise.all(judging)
   }
 
-  #failed(plan: Plan, error: unknown): void {
+  async #tryUpdate(plan: UpdatePlan): Promise<void> {
+    try {
+      const attempt = await this.#updates.try(plan).finally(() => this.#done++)
+      const { skipped: why } = attempt.verdict
+      this.#results.set(plan, { plan, ms: attempt.ms, ...(why === undefined ? { outcome: 'passed' } : { outcome: 'not-fired', why }) })
+      this.#tell()
+      if (await this.#updates.judge(plan, attempt)) this.#announce()
+    } catch (error) {
+      this.#failed(plan, error)
+    }
+  }
+
+  #failed(plan: PlanResult['plan'], error: unknown): void {
     if (!this.#signal.aborted) this.#results.set(plan, { plan, outcome: 'undecided', ms: 0, why: explained(error) })
   }
 
@@ -152,8 +182,11 @@ export class Search implements TrialRunner {
   }
 
   async #judge(run: Run): Promise<void> {
-    if (!(await this.trials.judge(run))) return
-    for (const finding of this.trials.findings) {
+    if (await this.trials.judge(run)) this.#announce()
+  }
+
+  #announce(): void {
+    for (const finding of this.findings) {
       if (finding.verdict !== 'finding' || finding.ids.some(id => this.#told.has(id))) continue
       for (const id of finding.ids) this.#told.add(id)
       this.#setting.options.onProgress?.({ type: 'found', finding })
@@ -162,7 +195,8 @@ export class Search implements TrialRunner {
   }
 
   #tell(): void {
-    const { alarms, confirming } = this.trials
+    const alarms = this.trials.alarms + this.#updates.alarms
+    const confirming = this.trials.confirming + this.#updates.confirming
     const nowMs = performance.now()
     const plans = this.#results.size
     const { pool, deadlineMs, options } = this.#setting

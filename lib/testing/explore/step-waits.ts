@@ -28,7 +28,10 @@ export const lateWritesMax = 6
 /** Resolves to whether the step ended as expected. `isLast` marks the user's last step. */
 export async function waitForStepEnd(run: ActiveRun, isLast: boolean): Promise<boolean> {
   const { record, recorder, operator } = run
-  const { reference, patienceMs, firstWriteMs = 0 } = run.spec
+  const { route, patienceMs, firstWriteMs = 0 } = run.spec
+  const isOwn = route?.own?.includes(record.step.name) === true
+  const reference = isOwn ? undefined : run.spec.reference
+  const soFar = recorder.cached(() => record.toRun(record.stepsSoFar))
   const isRight = recorder.cached(() => reference !== undefined && record.isRight(record.stepsSoFar))
   const hasFailed = (): boolean => reference === undefined && (record.refusal !== undefined || operator.exits.length > 0)
   // A fault may do its damage a moment after everything looks right.
@@ -38,6 +41,7 @@ export async function waitForStepEnd(run: ActiveRun, isLast: boolean): Promise<b
     if (record.isApplying) return false
     if (!operator.isListening) return quietMs >= Math.max(patienceMs, startMsMin)
     if (isLast && quietMs < firstWriteMs && !record.stepsSoFar.some(hasActed)) return false
+    if (isOwn && route?.isDone?.(soFar(), quietMs)) return true
     return quietMs >= patienceMs || (quietMs >= graceMs() && isRight())
   })
   operator.stopExpecting()

@@ -4,6 +4,7 @@
 import {
   type Alarm,
   alarmsOf,
+  type Difference,
   type Finding,
   fold,
   generalOf,
@@ -43,6 +44,7 @@ export class Trials {
   readonly #leads = new Map<string, Promise<unknown>>()
   readonly #confirmed = new Set<string>()
   readonly #omitted = new Map<string, Promise<Run>>()
+  readonly #mistakes = new Map<string, readonly Difference[]>()
   #reference: Reference
   #confirming = 0
 
@@ -76,7 +78,14 @@ export class Trials {
 
   addControl(run: Run): void {
     this.#controls.push(run)
-    this.#reference = learn([...this.#learned.runs, ...this.#controls], { ignore: this.#ignore }).reference ?? this.#reference
+    const { reference = this.#reference } = learn([...this.#learned.runs, ...this.#controls], { ignore: this.#ignore })
+    this.#reference = { ...reference, mistakes: this.#mistakes }
+  }
+
+  /** Records where the reference is wrong after a step, so that a run which is right there raises no alarm. */
+  setMistakes(step: string, differences: readonly Difference[]): void {
+    this.#mistakes.set(step, differences)
+    this.#reference = { ...this.#reference, mistakes: this.#mistakes }
   }
 
   /** Confirms the run's alarms, and resolves to whether it had any. */

@@ -38,7 +38,11 @@ t.test('it passes only if a fault fired and nothing is open', async t => {
     reportText(report({ ended: 'time', plans: played('passed', 'not-played', 'not-fired') })),
     /no findings in 1 of 3 plans \(1.0s\)$/
   )
-  t.equal(report({ plans: [] }, { asked: 'some' }).result, 'passed', '--plan none')
+  t.equal(report({ plans: [] }, { asked: 'none' }).result, 'passed', '--plan none')
+  const update = (outcome: string) => ({ plan: { id: 'update:a', text: '' }, outcome, ms: 1 })
+  t.equal(report({ plans: [update('passed')] }, { asked: 'some' }).result, 'passed', 'only an update was asked for')
+  t.equal(report({ plans: [update('not-fired')] }, { asked: 'some' }).result, 'error', 'that update could not be compared')
+  t.equal(report({ plans: [update('passed'), ...played('not-fired')] }).result, 'error', 'an update does not stand in for a fault')
   t.hasStrict(report({ plans: played('not-played') }, { asked: 'list' }), { result: 'passed', ended: 'listed' })
 })
 

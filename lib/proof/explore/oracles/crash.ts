@@ -1,7 +1,9 @@
 // Detects an operator that exits on its own, or logs a panic that its framework caught. Exiting after losing leadership is correct.
 
 import { idOf, type Oracle, type Symptom } from '../oracle.js'
-import type { Run } from '../run.js'
+import type { Reading } from '../reading.js'
+import type { Reference } from '../reference.js'
+import type { RecordedStep, Run } from '../run.js'
 
 const lineLengthMax = 200
 const idLengthMax = 60
@@ -10,16 +12,22 @@ const panic = /^(?:panic|fatal error): .*|Observed a panic.*|^thread '[^']*' .*p
 /** Matches uncaught exceptions in Python, Node and Java. */
 const uncaught = /^(?:Exception in thread "[^"]*" )?[\w.]*(?:Error|Exception)\b.*/gm
 
-export const crash: Oracle = ({ reference, reading: { run, names }, step, phase, fault }) => {
-  if (run.plan?.kind === 'restart' && phase !== (step.restart ?? step)) return []
+export const crash: Oracle = ({ reference, reading, step, phase, fault }) => {
+  const { plan, exits } = reading.run
+  if (plan?.kind === 'restart' && phase !== (step.restart ?? step)) return []
+  const isAtStart = fault === 'read' && step.role === 'start' && exits.length === 1
+  const excuse = isAtStart ? 'An operator may exit if a read fails at startup. It is restarted.' : undefined
+  return crashIn(reference, reading, step, plan !== undefined).map(symptom => ({ ...symptom, excuse }))
+}
+
+/** `isProvoked` means that the run had a fault or steps of its own. */
+export function crashIn(reference: Reference, { run, names }: Reading, step: RecordedStep, isProvoked: boolean): Symptom[] {
   const symptom = (title: string, said: string | undefined): Symptom[] => {
     const line = said && names.withoutSecrets(said).slice(0, lineLengthMax)
     // Numbers and what is quoted differ from one time to the next.
     const cause = (line ?? 'exit').replace(/^panic: |\[recovered.*|["'{].*|0x\w+|\d+|:/g, '')
     const id = idOf('crash', cause.toLowerCase().slice(0, idLengthMax))
-    const isAtStart = fault === 'read' && step.role === 'start' && run.exits.length === 1
-    const excuse = isAtStart ? 'An operator may exit if a read fails at startup. It is restarted.' : undefined
-    return [{ oracle: 'crash', id, rank: 'process', title, line: line ?? title, mayHeal: false, excuse }]
+    return [{ oracle: 'crash', id, rank: 'process', title, line: line ?? title, mayHeal: false }]
   }
   const exits = run.exits.filter(({ user }) => user !== run.deposed?.user)
   const exit = exits.find(one => one.step === step.name)
@@ -32,7 +40,7 @@ export const crash: Oracle = ({ reference, reading: { run, names }, step, phase,
   if (run.exits.length > 0 || step !== run.steps.at(-1)) return []
   const panics = ({ log }: Run): boolean => panic.test(log)
   // What the reference does too is not the fault's doing.
-  return panics(run) && (run.plan === undefined || !reference.runs.every(panics)) ? symptom('The operator panics', panicIn(run.log)) : []
+  return panics(run) && (!isProvoked || !reference.runs.every(panics)) ? symptom('The operator panics', panicIn(run.log)) : []
 }
 
 /** A structured log has the message in a field, among others that differ each time. */

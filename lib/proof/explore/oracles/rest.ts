@@ -1,16 +1,20 @@
 // Detects a step that does not end, because the cluster never settles or the API keeps rejecting the step.
 
 import { addTo } from '../../../runtime/std/index.js'
-import { idOf, type Oracle } from '../oracle.js'
+import { idOf, type Oracle, type Symptom } from '../oracle.js'
+import type { Reading } from '../reading.js'
+import type { Phase } from '../run.js'
 
-export const restless: Oracle = ({ reading, phase, expected }) => {
-  if (phase.isAtRest || expected.samples.some(({ step }) => !step.isAtRest)) return []
+export const restless: Oracle = ({ reading, phase, expected }) =>
+  phase.isAtRest || expected.samples.some(({ step }) => !step.isAtRest) ? [] : [restlessIn(reading, phase)]
+
+export function restlessIn(reading: Reading, phase: Phase): Symptom {
   const writes = new Map<string, number[]>()
   for (const request of phase.requests) if (request.changed) addTo(writes, reading.textOf(request), request.sequence)
   const [write, all] = [...writes].sort(([, a], [, b]) => b.length - a.length)[0] ?? []
   const title = 'The operator never settles'
   const line = write === undefined ? title : `${write}: ${all?.length} times`
-  return [{ oracle: 'restless', id: idOf('restless', write ?? 'cluster'), rank: 'rest', title, line, mayHeal: true, harm: () => write }]
+  return { oracle: 'restless', id: idOf('restless', write ?? 'cluster'), rank: 'rest', title, line, mayHeal: true, harm: () => write }
 }
 
 export const refused: Oracle = ({ reading, step, phase }) => {

@@ -3,6 +3,7 @@
 import { isExtra, isMissing } from '../differences.js'
 import { harmOf } from '../harm.js'
 import { type Difference, idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
+import type { Reading } from '../reading.js'
 import { excuseOf, isBenign } from './benign.js'
 
 const valueLengthMax = 60
@@ -45,7 +46,8 @@ function ofObject(context: StepContext, difference: Difference): Told {
   return told('state', 'extra', expected === '0' ? `${key} should not exist` : `Duplicate ${key}`)
 }
 
-function ofField(context: StepContext, { key, expected, actual }: Difference, path: string): Told {
+function ofField(context: StepContext, difference: Difference, path: string): Told {
+  const { key, actual } = difference
   const rank = path.startsWith('.status') ? 'status' : isDependent(context, key) ? 'dependent' : 'field'
   const id = idOf('differs', key, path)
   if (path === '.metadata.deletionTimestamp' && actual !== undefined) {
@@ -57,11 +59,19 @@ function ofField(context: StepContext, { key, expected, actual }: Difference, pa
     // It is the same mistake as a deletion that went through.
     return { oracle: 'state', id: idOf('deleted', key), rank: deletion === undefined ? rank : 'object', title, line: title }
   }
-  const title = `${key} ${actual === undefined ? 'is missing' : expected === undefined ? 'should not have' : 'has the wrong'} ${path}`
-  if (key.startsWith('Secret ') && /^\.(data|metadata\.annotations)/.test(path)) return { oracle: 'state', id, rank, title, line: title }
-  const usual = context.expected.samples[0].reading
-  const [is, not] = [actual, expected].map(value => value && usual.names.withoutSecrets(context.reading.names.withoutSecrets(value)))
-  return { oracle: 'state', id, rank, title, line: `${key} ${path}: ${shown(is, not)}, expected ${shown(not, is)}` }
+  const title = fieldTitle(difference)
+  return { oracle: 'state', id, rank, title, line: differenceLine(difference, context.reading, context.expected.samples[0].reading) }
+}
+
+const fieldTitle = ({ key, path, expected, actual }: Difference): string =>
+  `${key} ${actual === undefined ? 'is missing' : expected === undefined ? 'should not have' : 'has the wrong'} ${path}`
+
+/** Describes a field that differs, without the value of any Secret. */
+export function differenceLine(difference: Difference, reading: Reading, usual: Reading): string {
+  const { key, path = '', expected, actual } = difference
+  if (key.startsWith('Secret ') && /^\.(data|metadata\.annotations)/.test(path)) return fieldTitle(difference)
+  const [is, not] = [actual, expected].map(value => value && usual.names.withoutSecrets(reading.names.withoutSecrets(value)))
+  return `${key} ${path}: ${shown(is, not)}, expected ${shown(not, is)}`
 }
 
 /** Shortens a long value to the part where it starts to differ. */

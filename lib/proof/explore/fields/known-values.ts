@@ -1,0 +1,141 @@
+// Recognizes Kubernetes' own types inside a spec, by their names and shapes, and supplies values that make sense for them.
+//
+// A schema cannot tell that a toleration needs a matching operator, or that an affinity must fit a node.
+
+import { isMap } from '../../../kubernetes/object/index.js'
+import { type FieldSchema, hasProperties } from './schema.js'
+
+export interface KnownValues {
+  /** Different values that work. */
+  readonly good: readonly unknown[]
+  /** A value that the API accepts, but with which no pod can run. */
+  readonly broken?: unknown
+}
+
+interface KnownType {
+  is(name: string, schema: FieldSchema): boolean
+  values(current: unknown): KnownValues
+}
+
+const isText = ({ type }: FieldSchema): boolean => type === 'string'
+const isTextMap = ({ additionalProperties: value }: FieldSchema): boolean => typeof value === 'object' && isText(value)
+const isListOf = ({ items }: FieldSchema, ...names: readonly string[]): boolean => items !== undefined && hasProperties(items, ...names)
+const listOf = (current: unknown): readonly unknown[] => (Array.isArray(current) ? current : [])
+const mapOf = (current: unknown): object => (isMap(current) ? current : {})
+const twice = (make: (word: string, count: number) => unknown): KnownValues => ({ good: [make('kabuki-a', 1), make('kabuki-b', 2)] })
+const appended = (current: unknown, make: (word: string) => unknown): KnownValues => twice(word => [...listOf(current), make(word)])
+
+/** The simulated runtime fails to pull this tag. */
+const missingTag = 'does-not-exist'
+const linux = { 'kubernetes.io/os': 'linux' }
+const hostname = 'kubernetes.io/hostname'
+
+/** Increases the last number, so that a version stays a version. */
+export const bumped = (text: string, count: number): string =>
+  /\d/.test(text) ? text.replace(/\d+(?=\D*$)/, digits => String(Number(digits) + count)) : `${text}-${count + 1}`
+
+function images(current: unknown): KnownValues {
+  const [, name = '', tag = '1.0.0'] = /^(.*?)(?::([^:/@]*))?(?:@.*)?$/.exec(String(current ?? 'example.com/kabuki')) ?? []
+  return { ...twice((_, count) => `${name}:${bumped(tag, count)}`), broken: `${name}:${missingTag}` }
+}
+
+const resources = (cpu: string, memory: string): object => ({ requests: { cpu, memory }, limits: { cpu, memory } })
+
+const knownTypes: readonly KnownType[] = [
+  { is: (name, schema) => /image$/i.test(name) && isText(schema), values: images },
+  {
+    is: (name, schema) => /^(version|tag)$|imageTag$/.test(name) && isText(schema) && schema.enum === undefined,
+    values: current => ({ ...twice((_, count) => bumped(String(current ?? '1.0.0'), count)), broken: missingTag })
+  },
+  {
+    is: (_, schema) => hasProperties(schema, 'limits', 'requests'),
+    values: current =>
+      JSON.stringify(current ?? '').includes('"storage"')
+        ? twice((_, count) => ({ requests: { storage: `${500 + count}Gi` } }))
+        : { good: [resources('3', '5Gi'), resources('4', '6Gi')], broken: resources('100k', '5Gi') }
+  },
+  {
+    is: (_, schema) => isListOf(schema, 'name', 'value', 'valueFrom'),
+    values: current => appended(current, value => ({ name: 'KABUKI', value }))
+  },
+  {
+    is: (_, schema) => isListOf(schema, 'key', 'effect', 'tolerationSeconds'),
+    values: current => appended(current, key => ({ key, operator: 'Exists', effect: 'NoSchedule' }))
+  },
+  {
+    is: (_, schema) => isListOf(schema, 'maxSkew', 'topologyKey'),
+    values: () => twice((_, maxSkew) => [{ maxSkew, topologyKey: hostname, whenUnsatisfiable: 'ScheduleAnyway' }])
+  },
+  {
+    is: (_, schema) => isListOf(schema, 'name', 'emptyDir', 'configMap'),
+    values: current => appended(current, name => ({ name, emptyDir: {} }))
+  },
+  {
+    is: (name, schema) => /pullSecrets$/i.test(name) && isListOf(schema, 'name'),
+    values: current => appended(current, name => ({ name }))
+  },
+  {
+    is: (_, schema) => hasProperties(schema, 'nodeAffinity', 'podAntiAffinity'),
+    values: () =>
+      twice(word => {
+        const nodeSelectorTerms = [{ matchExpressions: [{ key: hostname, operator: 'NotIn', values: [word] }] }]
+        return { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } }
+      })
+  },
+  {
+    is: (_, schema) => hasProperties(schema, 'runAsUser', 'seLinuxOptions'),
+    values: current => twice((_, count) => ({ ...mapOf(current), runAsUser: 2_000 + count }))
+  },
+  {
+    is: (_, schema) => hasProperties(schema, 'httpGet', 'tcpSocket', 'periodSeconds'),
+    values: current => twice((_, count) => ({ ...mapOf(current ?? { exec: { command: ['true'] } }), timeoutSeconds: 20 + count }))
+  },
+  {
+    is: (name, schema) => /nodeSelector$/i.test(name) && isTextMap(schema),
+    values: () => ({ good: [linux], broken: { [hostname]: missingTag } })
+  },
+  {
+    is: (name, schema) => /(labels|annotations)$/i.test(name) && name !== 'matchLabels' && isTextMap(schema),
+    values: current => twice(word => ({ ...mapOf(current), 'example.com/kabuki': word }))
+  },
+  { is: (name, schema) => /pullPolicy$/i.test(name) && isText(schema), values: () => ({ good: ['Always', 'IfNotPresent'] }) },
+  { is: (name, schema) => /^storageClass(Name)?$/.test(name) && isText(schema), values: () => ({ good: ['standard'] }) },
+  { is: (name, schema) => /^serviceAccount(Name)?$/.test(name) && isText(schema), values: () => ({ good: ['default'] }) },
+  { is: (name, schema) => name === 'priorityClassName' && isText(schema), values: () => ({ good: ['system-cluster-critical'] }) },
+  {
+    is: (name, schema) => /serviceType$/i.test(name) && isText(schema) && schema.enum === undefined,
+    values: () => ({ good: ['NodePort', 'ClusterIP'] })
+  },
+  {
+    is: (name, schema) =>
+      /(storage|size|memory|cpu|capacity)$/i.test(name) && (isText(schema) || schema.pattern?.includes('KMGTPE') === true),
+    values: current => twice((_, count) => (current === undefined ? `${count}Gi` : bumped(String(current), count)))
+  }
+]
+
+/** `current` is the sample's value, or the schema's default. */
+export const knownValuesOf = (name: string, schema: FieldSchema, current: unknown): KnownValues | undefined =>
+  knownTypes.find(type => type.is(name, schema))?.values(current)
+
+/** Operators pass these large types on as a whole, so a few of their fields stand for the hundreds of others. */
+const embeddedTypes: readonly { readonly has: readonly string[]; readonly tried: readonly string[] }[] = [
+  {
+    has: ['containers', 'restartPolicy', 'hostNetwork', 'dnsPolicy'],
+    tried: ['containers', 'affinity', 'tolerations', 'nodeSelector', 'volumes', 'securityContext', 'imagePullSecrets', 'priorityClassName']
+  },
+  { has: ['image', 'terminationMessagePath', 'stdin'], tried: ['image', 'env', 'resources', 'imagePullPolicy', 'readinessProbe'] },
+  { has: ['apiVersion', 'kind', 'metadata', 'spec'], tried: ['metadata', 'spec'] },
+  { has: ['labels', 'annotations', 'name', 'namespace'], tried: ['labels', 'annotations'] },
+  { has: ['clusterIP', 'sessionAffinity', 'ports'], tried: ['publishNotReadyAddresses'] },
+  { has: ['accessModes', 'volumeMode', 'dataSource'], tried: ['resources', 'storageClassName'] },
+  { has: ['matchLabels', 'matchExpressions'], tried: [] },
+  { has: ['configMapRef', 'secretRef', 'prefix'], tried: [] },
+  { has: ['mountPath', 'subPathExpr'], tried: [] }
+]
+
+export const triedProperties = (schema: FieldSchema): readonly string[] =>
+  embeddedTypes.find(({ has }) => hasProperties(schema, ...has))?.tried.filter(name => hasProperties(schema, name)) ??
+  Object.keys(schema.properties ?? {})
+
+/** A container needs an image, although its schema does not say so. */
+export const isContainer = (schema: FieldSchema): boolean => hasProperties(schema, 'name', 'image', 'terminationMessagePath')

@@ -1,0 +1,28 @@
+// Knows what Kubernetes cannot change or shrink. An operator could apply such a change only by deleting the object.
+
+import type { ApiObject } from '../../../kubernetes/object/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
+
+const immutable: Readonly<Record<string, RegExp>> = {
+  Pod: /^\.spec\.(?!\w+ontainers\[[^\]]*\]\.image$)/,
+  Job: /^\.spec\.(template|selector|completion|podFailurePolicy|successPolicy)/,
+  StatefulSet: /^\.spec\.(selector|serviceName|volumeClaimTemplates|podManagementPolicy)/,
+  Deployment: /^\.spec\.selector/,
+  DaemonSet: /^\.spec\.selector/,
+  Service: /^\.spec\.(clusterIP|loadBalancerClass|ipFamilies)/,
+  PersistentVolumeClaim: /^\.spec/,
+  Secret: /^\.type$/,
+  RoleBinding: /^\.roleRef/,
+  ClusterRoleBinding: /^\.roleRef/
+}
+
+export function isImmutable(object: ApiObject, path: string): boolean {
+  if ((object as { immutable?: unknown }).immutable === true) return /^\.(data|binaryData|immutable)/.test(path)
+  return getOwn(immutable, object.kind)?.test(path) === true
+}
+
+/** Returns why an object may stay although the spec no longer asks for it. */
+export function whyKept({ kind, status }: ApiObject & { readonly status?: { readonly phase?: string } }): string | undefined {
+  if (kind === 'PersistentVolumeClaim') return 'Claims are usually kept, because they hold data.'
+  return kind === 'Job' || (kind === 'Pod' && status?.phase === 'Succeeded') ? 'Finished work is usually kept as a record.' : undefined
+}
