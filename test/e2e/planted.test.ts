@@ -44,16 +44,17 @@ const tests = chosen.map(operator => {
       plans,
       patienceMs,
       jobs: 3,
+      fields: operator.plans.startsWith('field:'),
       ...oldVersionOf(operator, isMended)
     })
 
   return t.test(titleOf(operator), { skip: unlessLong || whyMissing(language), timeout: 0 }, async t => {
     const { findings, text } = await run(false)
     const found = findings.find(({ id }) => id.startsWith(finding))
-    t.ok(found, `${finding} is found by ${found?.plan?.id}`, { text })
+    t.ok(found, `${finding} is found by ${(found?.plan ?? found?.change)?.id}`, { text })
     t.notOk(
-      findings.some(({ plan, withoutFault }) => plan === undefined || withoutFault.times > 0),
-      'nothing is wrong without a fault',
+      findings.some(({ plan, change, withoutFault }) => change === undefined && (plan === undefined || withoutFault.times > 0)),
+      'nothing is wrong without a fault or an update',
       { text }
     )
     const fixed = await run(true)

@@ -24,6 +24,12 @@ spec:
                 storage: { type: string, default: 10Gi }
                 config: { type: string, default: "connections = 100" }
                 tls: { type: boolean, default: false }
+                image: { type: string }
+                labels: { type: object, additionalProperties: { type: string } }
+                backup:
+                  type: object
+                  properties:
+                    schedule: { type: string }
             status:
               type: object
               x-kubernetes-preserve-unknown-fields: true

@@ -1,4 +1,4 @@
-// Small operators. Each has one bug that only a fault exposes, and a fixed version without it.
+// Small operators. Each has one bug that only a fault or an update exposes, and a fixed version without it.
 //
 // Twelve follow the patterns of bugs that Sieve (OSDI'22) found in released operators. Each pattern's file describes its bug.
 
@@ -34,6 +34,10 @@ export const planted: readonly Planted[] = [
   { name: 'dropped-conflict', language: 'typescript', steps: 'configure', plans: 'conflict:*', finding: 'differs:configmap' },
   { name: 'renamed-child', language: 'typescript', steps: 'configure', plans: 'upgrade:*', finding: 'extra:configmap:default/orders' },
   { name: 'stamped-pods', language: 'typescript', steps: 'one', plans: 'upgrade:*', finding: 'restarted:pod:default/orders-N' },
+  { name: 'stale-label', language: 'typescript', steps: 'relabel', plans: 'update:*', finding: 'left-behind:configmap' },
+  { name: 'ignored-update', language: 'typescript', steps: 'configure', plans: 'update:*', finding: 'not-applied:configmap' },
+  { name: 'absent-schedule', language: 'typescript', steps: 'one', plans: 'field:*', finding: 'crash' },
+  { name: 'no-recovery', language: 'typescript', steps: 'one', plans: 'field:*', finding: 'unrecovered:statefulset' },
   { name: 'deaf-watch', language: 'typescript', steps: 'configure', plans: 'break:*', finding: 'deaf' },
   { name: 'deposed-leader', language: 'typescript', steps: 'configure', plans: 'leader:*', finding: 'two-leaders' },
   { name: 'interrupted-resize', language: 'go', steps: 'expand', plans: 'kill:*', finding: 'differs:persistentvolumeclaim' },

@@ -13,6 +13,7 @@ export interface Metadata {
   readonly resourceVersion: string
   readonly generation?: number
   readonly deletionTimestamp?: string
+  readonly labels?: Readonly<Record<string, string>>
   readonly annotations?: Readonly<Record<string, string>>
   readonly ownerReferences?: readonly { readonly name: string; readonly uid: string }[]
 }

@@ -3,7 +3,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ask, type List, pathOf, type Resource, type Stored, unlessMissing, watch } from './api.js'
 
-export type Database = Stored<{ readonly replicas: number; readonly config: string }>
+export type Database = Stored<{
+  readonly replicas: number
+  readonly config: string
+  readonly image?: string
+  readonly labels?: Readonly<Record<string, string>>
+  readonly backup?: { readonly schedule?: string }
+}>
 
 export interface Pattern {
   /** The kinds of its children, which it watches. */

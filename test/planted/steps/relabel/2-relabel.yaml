@@ -1,0 +1,7 @@
+apiVersion: example.com/v1
+kind: Database
+metadata:
+  name: orders
+spec:
+  config: connections = 100
+  labels: { team: shop }

@@ -1,0 +1,19 @@
+// No recovery: it changes its StatefulSet only while all pods are ready. After an image that cannot be pulled, they never are.
+
+import { cached, confirm, containers, ensure, isMended, type Pattern } from '../operator.js'
+
+export const pattern: Pattern = {
+  owns: ['statefulsets'],
+  async reconcile(database) {
+    await confirm(database)
+    const { name } = database.metadata
+    const { replicas, image = containers[0].image } = database.spec
+    const labels = { database: name }
+    const set = cached<{ replicas: number }>(database, 'statefulsets', name)
+    if (!isMended && set !== undefined && set.status?.readyReplicas !== set.spec.replicas) return
+    const template = { metadata: { labels }, spec: { containers: [{ ...containers[0], image }] } }
+    // With Parallel, Kubernetes replaces a pod that is not ready.
+    const spec = { replicas, podManagementPolicy: 'Parallel', selector: { matchLabels: labels }, template }
+    await ensure(database, 'statefulsets', { metadata: { name, labels }, spec })
+  }
+}

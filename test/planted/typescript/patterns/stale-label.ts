@@ -1,0 +1,18 @@
+// Stale label: it merges the labels of the spec into its ConfigMap, so a label that leaves the spec stays there.
+
+import { ask, pathOf } from '../api.js'
+import { confirm, ensure, isMended, type Pattern } from '../operator.js'
+
+export const pattern: Pattern = {
+  owns: ['configmaps'],
+  async reconcile(database) {
+    await confirm(database)
+    const { name, namespace } = database.metadata
+    const { labels = {}, config } = database.spec
+    const map = await ensure(database, 'configmaps', { metadata: { name, labels: { ...labels, database: name } }, data: { config } })
+    const stale = Object.keys(map.metadata.labels ?? {}).filter(key => key !== 'database' && !Object.hasOwn(labels, key))
+    if (!isMended || stale.length === 0) return
+    const metadata = { labels: Object.fromEntries(stale.map(key => [key, null])) }
+    await ask('PATCH', pathOf('configmaps', namespace, name), { metadata }, 'application/merge-patch+json')
+  }
+}
