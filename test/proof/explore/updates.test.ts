@@ -57,6 +57,7 @@ const summary = (story: Story, more = {}): string[] =>
 const data = (value: string | null): Work => put('ConfigMap web', { data: { key: value } })
 const annotated = (value: unknown): Work => put('ConfigMap web', { metadata: { annotations: { mark: value } } })
 const claims = (size: string): Work => put('StatefulSet web', { spec: { volumeClaimTemplates: [{ size }] } })
+const running = (...images: string[]): Work => pod('True', { containers: images.map(image => ({ name: image[0], image })) })
 const broken = pod('False', { image: 'missing' })
 const refusal = { type: 'Applied', status: 'False', message: 'the size cannot be changed' }
 
@@ -103,6 +104,12 @@ const stories: [string, Story, string[]][] = [
     'a spec that the operator rewrites',
     { a: data('1'), b: data('2'), update: put('Widget web', { spec: { size: 'small' } }) },
     ['note not-applied:widget:default/web:spec.size']
+  ],
+  ['another image', { a: running('a:1'), b: running('a:2') }, ['not-applied:pod:default/web-N:spec.containers.a.image']],
+  [
+    'another container',
+    { a: running('a:1'), b: running('a:1', 'b:1') },
+    ['image', 'name'].map(field => `note not-applied:pod:default/web-N:spec.containers.b.${field}`)
   ],
   ['a recovery', { a: pod('True', { image: 'good' }), b: broken, update: broken, undo: pod('True', { image: 'good' }) }, []],
   ['a broken spec that is not applied', { a: pod('True', { image: 'good' }), b: broken }, []],

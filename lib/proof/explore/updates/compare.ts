@@ -48,8 +48,7 @@ export function symptomsOf(reference: Reference, comparison: Comparison): Update
   // A pod follows its template, and a status follows both.
   const differences = all.filter((_, at) => levels[at] === level).sort((a, b) => placeOf(a) - placeOf(b))
   const complaint = complaintOf(updated, fresh[0], previous)
-  const isBlocked =
-    rejectedIn(updated) !== undefined && differences.some(one => one.path !== undefined && isImmutable(objectOf(comparison, one), one.path))
+  const isBlocked = rejectedIn(updated) !== undefined && differences.some(one => isImmutable(objectOf(comparison, one), one))
   const common =
     (level === 0 && 'The API server or the operator stored another spec than it does for a new object.') ||
     (complaint !== undefined && `The status explains it: ${complaint}`) ||
@@ -110,7 +109,7 @@ function excuseOf(comparison: Comparison, difference: Difference): string | unde
     return whyKept(object) ?? (isNew ? 'Only an update creates it, so it may be part of the update.' : undefined)
   }
   const isStuck = comparison.isRecovery && object.kind === 'Pod'
-  if (!isStuck && isImmutable(object, path)) return 'Kubernetes does not allow this change to an existing object.'
+  if (!isStuck && isImmutable(object, difference)) return 'Kubernetes does not allow this change to an existing object.'
   // If one fresh start has an annotation and the other lacks it, the spec causes it.
   const isOfFreshStart = expected === undefined && comparison.previous.reading !== comparison.updated.reading
   if (!inAnnotations.test(path) || isOfFreshStart) return undefined

@@ -2,9 +2,10 @@
 
 import type { ApiObject } from '../../../kubernetes/object/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
+import type { Difference } from '../oracle.js'
 
 const immutable: Readonly<Record<string, RegExp>> = {
-  Pod: /^\.spec\.(?!\w+ontainers\[[^\]]*\]\.image$)/,
+  Pod: /^\.spec\./,
   Job: /^\.spec\.(template|selector|completion|podFailurePolicy|successPolicy)/,
   StatefulSet: /^\.spec\.(selector|serviceName|volumeClaimTemplates|podManagementPolicy)/,
   Deployment: /^\.spec\.selector/,
@@ -16,7 +17,9 @@ const immutable: Readonly<Record<string, RegExp>> = {
   ClusterRoleBinding: /^\.roleRef/
 }
 
-export function isImmutable(object: ApiObject, path: string): boolean {
+export function isImmutable(object: ApiObject, { path = '', expected, actual }: Difference): boolean {
+  // A pod's container can get another image, but none can be added or removed.
+  if (object.kind === 'Pod' && /ontainers\[[^\]]*\]\.image$/.test(path)) return expected === undefined || actual === undefined
   if ((object as { immutable?: unknown }).immutable === true) return /^\.(data|binaryData|immutable)/.test(path)
   return getOwn(immutable, object.kind)?.test(path) === true
 }
