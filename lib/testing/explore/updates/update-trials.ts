@@ -56,6 +56,8 @@ export class UpdateTrials {
   readonly #userSteps: readonly Step[]
   /** By cause. */
   readonly #cases = new Map<string, OpenCase>()
+  /** By the id of a symptom. */
+  readonly #causes = new Map<string, string>()
   /** For each field that was tried, whether any value had an effect. */
   readonly #effects = new Map<string, boolean>()
   #withoutEffect: UpdateVerdict | undefined
@@ -88,14 +90,15 @@ export class UpdateTrials {
     if (lead === undefined) return false
     if (!isReal(lead)) return this.#file(plan, first.verdict, 'note', 1) !== undefined
     this.alarms++
-    for (let leader = this.#cases.get(lead.cause); leader !== undefined; leader = this.#cases.get(lead.cause)) {
+    const cause = this.#causeOf(lead)
+    for (let leader = this.#cases.get(cause); leader !== undefined; leader = this.#cases.get(cause)) {
       leader.others.set(plan.id, lead.id)
       if (leader.status === 'finding') return true
       await leader.confirming
     }
     const open = this.#file(plan, first.verdict, 'unconfirmed', 1) as OpenCase
     this.confirming++
-    const confirming = this.#confirm(plan, first, lead.cause, open).finally(() => this.confirming--)
+    const confirming = this.#confirm(plan, first, cause, open).finally(() => this.confirming--)
     open.confirming = confirming
     const confirmed = await confirming
     if (confirmed !== undefined && plan.sample !== undefined) await this.#shrink(plan.sample, confirmed)
@@ -106,11 +109,17 @@ export class UpdateTrials {
     return this.#runner.trials.reference
   }
 
+  /** A symptom keeps the cause that it had first, so that no two findings have the same id. */
+  #causeOf({ id, cause }: UpdateVerdict['symptoms'][number]): string {
+    if (!this.#causes.has(id)) this.#causes.set(id, cause)
+    return this.#causes.get(id) as string
+  }
+
   /** Returns the case if it is new. */
   #file({ id, text }: UpdatePlan, verdict: UpdateVerdict, status: OpenCase['status'], times: number): OpenCase | undefined {
     const [lead] = verdict.symptoms
     if (lead === undefined) return undefined
-    const cause = status === 'note' ? `note ${lead.cause} ${lead.excuse}` : lead.cause
+    const cause = `${status === 'note' ? 'note ' : ''}${this.#causeOf(lead)}`
     const known = this.#cases.get(cause)
     known?.others.set(id, lead.id)
     if (known !== undefined && known.status !== 'unconfirmed') return undefined
@@ -143,7 +152,8 @@ export class UpdateTrials {
     if (plan.field === undefined) this.#runner.trials.setMistakes(plan.step, wrongDifferences({ ...verdict, symptoms }))
     if (symptoms.length > 0) {
       const found = this.#file(plan, { ...verdict, symptoms }, 'finding', 2)
-      if (symptoms[0]?.cause === cause) for (const [id, symptom] of open.others) found?.others.set(id, symptom)
+      if (symptoms[0] !== undefined && this.#causeOf(symptoms[0]) === cause)
+        for (const [id, symptom] of open.others) found?.others.set(id, symptom)
       return found
     }
     const wasSlow = updated?.steps.some(({ silenceMs }) => silenceMs > this.#runner.shortPatienceMs)

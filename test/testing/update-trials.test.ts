@@ -1,0 +1,46 @@
+// Tests how the alarms of update plans are confirmed and grouped, with scripted runs instead of clusters.
+
+import t from 'tap'
+import { learn } from '../../lib/proof/explore/index.js'
+import { UpdateTrials } from '../../lib/testing/explore/updates/update-trials.js'
+import { Script } from '../proof/explore/scripted-run.js'
+
+function runOf(created: string, updated?: object) {
+  const script = new Script()
+  script.step('start')
+  script.step('create')
+  script.user.put('Widget web')
+  script.operator.put('ConfigMap web', { data: { key: created } })
+  if (updated !== undefined) script.step('update')
+  if (updated !== undefined && Object.keys(updated).length > 0) script.operator.put('ConfigMap web', updated)
+  return script.run()
+}
+
+const { reference } = learn([1, 2, 3].map(() => runOf('old')))
+const ignores = {}
+const touches = { data: { key: 'old' } }
+const applies = { data: { key: 'new' } }
+
+/** Each plan lists what the operator does in its first update and in the repeat. */
+async function findingsOf(...plans: object[][]): Promise<string[]> {
+  const run = async (spec: () => any) => {
+    const [{ name }] = spec().route.steps
+    return name === 'fresh' ? runOf('new') : runOf('old', plans[Number(name)].shift())
+  }
+  const trials = new UpdateTrials({ trials: { reference, setMistakes() {} }, shortPatienceMs: 1, patienceFor: () => 2, run }, [])
+  await Promise.all(
+    plans.map(async (_, at) => {
+      const routes = { fresh: [{ name: 'fresh' }], updated: [{ name: String(at) }], steps: { update: 'update', fresh: 'create' } }
+      const plan: any = { id: `field:${at}`, text: '', step: 'create', field: `.f${at}`, routes: () => routes }
+      await trials.judge(plan, await trials.try(plan))
+    })
+  )
+  t.strictSame(plans.flat(), [], 'no run is left out')
+  return trials.findings.map(({ verdict, change, otherPlans }) => [verdict, change?.id, ...otherPlans].join(' '))
+}
+
+t.strictSame(await findingsOf([applies]), [], 'a right update is not repeated')
+t.strictSame(await findingsOf([ignores, ignores], [ignores]), ['finding field:0 field:1'], 'one cause is confirmed once')
+t.strictSame(await findingsOf([ignores, ignores], [touches]), ['finding field:0 field:1'], 'one id is one finding')
+t.strictSame(await findingsOf([ignores, applies]), ['note field:0'], 'an alarm that does not repeat is a note')
+t.strictSame(await findingsOf([ignores, applies], [ignores, ignores]), ['note field:0', 'finding field:1'], 'and hides no other plan')
