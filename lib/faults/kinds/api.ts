@@ -29,7 +29,7 @@ export interface ApiOptions {
   readonly reset?: boolean
   readonly delayMs?: number
   readonly hold?: 'before' | 'after'
-  readonly watch?: 'hold' | 'end' | 'reset' | 'silence' | 'expire' | 'gap'
+  readonly watch?: 'hold' | 'end' | 'reset' | 'silence' | 'expire' | 'gap' | 'drop'
   readonly before?: number
   readonly stale?: number
   readonly asOf?: number
@@ -84,7 +84,7 @@ export const api: FaultKind<'api', ApiOptions> = {
     reset: { type: 'flag', flag: 'reset', help: 'store the write, then reset the connection' },
     delayMs: { type: 'duration', flag: 'delay', help: 'delay each request, or each event with --watch hold', min: 1, max: delayMsMax },
     hold: { type: 'choice', flag: 'hold', help: 'hold requests before or after the commit, until `release`', choices: ['before', 'after'] },
-    watch: { type: 'choice', flag: 'watch', help: 'what to do to watches', choices: [...watchEffects, 'gap'] },
+    watch: { type: 'choice', flag: 'watch', help: 'what to do to watches', choices: [...watchEffects, 'gap', 'drop'] },
     before: { type: 'integer', flag: 'before', help: 'with --watch expire: only watches from an older revision', min: 1, max: revisionMax },
     stale: { type: 'integer', flag: 'stale', help: 'lists with resourceVersion=0 lack the last n changes', min: 1, max: 1024 },
     asOf: { type: 'integer', flag: 'as-of', help: 'lists with resourceVersion=0 show the state at this revision', min: 1, max: revisionMax }
@@ -194,7 +194,8 @@ const watchWords = {
   reset: 'be reset',
   silence: 'fall silent',
   expire: 'expire with 410',
-  gap: 'miss all events, and then expire with 410'
+  gap: 'miss all events, and then expire with 410',
+  drop: 'lose their connection without notice'
 }
 
 function effectInWords(fault: ApiFault): string {

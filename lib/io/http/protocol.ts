@@ -28,6 +28,8 @@ export interface HttpProtocol extends HttpStreamsProtocol, ListeningProtocol<Htt
   authenticated(request: { readonly id: number }): void
   /** Resets the TCP connection on which that request came, with all other requests on it. */
   resetConnection(request: { readonly id: number }): void
+  /** Leaves the connection on which that request came open, but sends nothing more on it and ignores what arrives, even pings. */
+  dropConnection(request: { readonly id: number }): void
 }
 
 /** With `clientCaPem`, client certificates are asked for, and accepted if one of these signed them. */

@@ -22,6 +22,7 @@ export function httpPortOf(): Actor<HttpProtocol, void, null> {
       abort: nobody,
       authenticated: nobody,
       resetConnection: nobody,
+      dropConnection: nobody,
       relay: absent,
       converse: absent,
       hear: () => ({ kind: 'gone' }),

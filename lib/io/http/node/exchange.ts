@@ -15,6 +15,7 @@ import { type Bytes, Parts, pieceBytesMax } from './parts.js'
 export interface ExchangeEvents {
   /** Resets the connection. False: there is none any more. */
   reset?(): boolean
+  drop?(): void
   authenticated?(): void
   complete(exchange: Exchange, body: Uint8Array, fault: 'too large' | undefined): void
   closed(exchange: Exchange): void
@@ -88,6 +89,10 @@ export abstract class Exchange implements Guest {
 
   resetConnection(): void {
     if (this.#events.reset?.() !== true) this.abort()
+  }
+
+  dropConnection(): void {
+    this.#events.drop?.()
   }
 
   /** Once, when its client is gone or its answer is over. */

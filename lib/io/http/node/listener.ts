@@ -194,6 +194,7 @@ export class HttpListener {
     return {
       // Only the socket below TLS can send a reset.
       reset: () => [...this.#sockets].find(below => clientAt(below) === clientAt(socket))?.resetAndDestroy() !== undefined,
+      drop: () => socket.removeAllListeners('data').resume().cork(),
       authenticated: () => this.#limiter?.authenticated(socket),
       complete: (exchange, body, fault) => {
         this.#incomplete.delete(exchange)

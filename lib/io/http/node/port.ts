@@ -102,6 +102,7 @@ export const http =
         },
         authenticated: (_ctx, state, { id }) => state.exchanges.get(id)?.authenticated(),
         resetConnection: (_ctx, state, { id }) => take(state, id)?.resetConnection(),
+        dropConnection: (_ctx, state, { id }) => take(state, id)?.dropConnection(),
         began(ctx, state, { exchange, request }) {
           if (exchange.closed) return
           state.exchanges.set(exchange.id, exchange)

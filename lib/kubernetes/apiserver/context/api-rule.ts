@@ -39,7 +39,7 @@ export type StaleEffect = { readonly is: 'stale' } & ({ readonly changes: number
 
 export interface WatchEffect {
   readonly is: 'watch'
-  readonly how: 'hold' | 'end' | 'reset' | 'silence' | 'expire' | 'gap'
+  readonly how: 'hold' | 'end' | 'reset' | 'silence' | 'expire' | 'gap' | 'drop'
   /** With `expire`: only watches that start from a revision below this one. */
   readonly before?: number | undefined
   /** With `hold`: each event is held this long. Without it, all are held until they are released. */

@@ -45,7 +45,7 @@ function* befall(ctx: ServerContext, faults: ApiFaults, rules: readonly ApiRule[
   if (rule === undefined || watch.isOver) return
   const effect = rule.effect as WatchEffect
   if (effect.how === 'expire') return expire(watch)
-  if (!holds(effect)) return watch.close(effect.how === 'reset' ? 'abort' : 'end')
+  if (!holds(effect)) return watch.close(effect.how === 'reset' ? 'abort' : effect.how === 'drop' ? 'drop' : 'end')
   const held = (watch.isDiverted && heldOf.get(watch)) || new HeldEvents(ctx)
   const holder = { effect, onFirstEvent: faults.countsMissed && (() => ctx.tell(faults.counter, 'missed', { id: rule.id })) }
   held.add(holder)

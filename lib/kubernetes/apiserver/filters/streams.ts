@@ -113,6 +113,6 @@ function messageChannel({ incoming }: Exchange, { from, open }: ByWatch, joined:
     return true
   }
   const asked = { from, text: `GET ${incoming.url}`, isTied: incoming.heads === 'tied' }
-  const close: Channel['close'] = how => listener.sink.end(how === 'abort' ? doubt('down', 'the stream was reset') : undefined)
+  const close: Channel['close'] = how => listener.sink.end(how === 'end' ? undefined : doubt('down', 'the stream was reset'))
   return { asked, listener, begin: () => void listener.sink, joined, tell: bytes => listener.sink.push(bytes), send, close }
 }

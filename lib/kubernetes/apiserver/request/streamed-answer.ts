@@ -43,6 +43,10 @@ export class StreamedAnswer {
     this.#ctx.tell(this.#ctx.port(httpPort), 'abort', { ids: this.#ids })
   }
 
+  drop(): void {
+    this.#ctx.tell(this.#ctx.port(httpPort), 'dropConnection', { id: this.#ids[0] })
+  }
+
   reset(): void {
     this.#ctx.tell(this.#ctx.port(httpPort), 'resetConnection', { id: this.#ids[0] })
   }

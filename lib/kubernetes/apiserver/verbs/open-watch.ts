@@ -21,8 +21,8 @@ export interface Channel {
   tell(bytes: Uint8Array): boolean
   /** Waits until it was taken. False: the client is gone. */
   send(bytes: Uint8Array): Flow<boolean>
-  /** Ends the stream from outside its flow: in good order, or as a broken one. */
-  close(how: 'end' | 'abort'): void
+  /** Ends the stream from outside its flow: in good order, as a broken one, or without telling the client. */
+  close(how: 'end' | 'abort' | 'drop'): void
 }
 
 /** The watches of one server that have begun. */
@@ -91,7 +91,7 @@ export class OpenWatch {
     if (detour === undefined) this.#broadcast.watches.set(this.#listener, this.client.asked)
   }
 
-  close(how: 'end' | 'abort'): void {
+  close(how: 'end' | 'abort' | 'drop'): void {
     if (this.isOver) return
     this.isOver = true
     this.leave()
