@@ -101,6 +101,10 @@ time
   .addOption(dataDir())
   .addOption(output())
   .action(async (factor, options) => (await import('./commands/clock.js')).clock({ scale: factor }, options))
+time
+  .command('go-flag')
+  .description('print the flag that makes a Go program or test follow the cluster’s clock: go build "$(npx kabuki clock go-flag)"')
+  .action(async () => (await import('./commands/go-flag.js')).printGoFlag())
 
 program
   .command('trace')
@@ -122,6 +126,7 @@ program
   .description('provide a control plane for envtest suites: KUBEBUILDER_ASSETS=$(npx kabuki envtest) go test ./...')
   .addOption(kubernetesVersion())
   .option('--plain', 'like the real envtest, run no garbage collection, namespace deletion or other controllers')
+  .option('--clock', 'fail at startup unless the test was built with the flag from `kabuki clock go-flag`')
   .option('--tar <file>', 'write an archive for `setup-envtest sideload` instead; - writes to standard output', filePath)
   .action(async options => (await import('./commands/envtest.js')).envtest(options))
 

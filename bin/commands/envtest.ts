@@ -8,11 +8,12 @@ import { write } from '../output.js'
 interface EnvtestOptions {
   readonly tar?: string
   readonly plain?: boolean
+  readonly clock?: boolean
   readonly kubernetesVersion?: string
 }
 
-export function envtest({ tar, plain = false, kubernetesVersion }: EnvtestOptions): void {
-  const programs = envtestPrograms(plain, kubernetesVersion ?? versionInEnvironment())
+export function envtest({ tar, plain = false, clock = false, kubernetesVersion }: EnvtestOptions): void {
+  const programs = envtestPrograms(plain, kubernetesVersion ?? versionInEnvironment(), clock)
   if (tar === undefined) write(`${envtestFolder(programs)}\n`)
   else if (tar === '-') process.stdout.write(archiveOf(programs))
   else writeFileSync(tar, archiveOf(programs))

@@ -44,6 +44,7 @@ export const apiserverForms: FlagForms = {
   'logging-format': 'idle',
   'max-mutating-requests-inflight': 'idle',
   'max-requests-inflight': 'idle',
+  clock: 'switch',
   nodes: 'text',
   'permit-address-sharing': 'idle switch',
   'permit-port-sharing': 'idle switch',

@@ -9,6 +9,7 @@ import { settingsOf } from '../settings/settings.js'
 import { tokensOf } from '../settings/token-file.js'
 import { sayVersionHints } from '../version-hints.js'
 import { apiserverForms, clusterOptionsOf, gateChoiceOf } from './apiserver-flags.js'
+import { offerClock, testClockSocket } from './clock.js'
 import { type Flags, last, listed, parseFlags, usage } from './flags.js'
 import { endWhenTold, endWithParent } from './parent.js'
 
@@ -22,6 +23,8 @@ async function main(words: readonly string[]): Promise<void> {
   endWhenTold()
   const say = (text: string): void => writeError(`kube-apiserver (kabuki): ${text}\n`)
   const settings = await settingsOf(Object.fromEntries(flags.values)) // First, so that a bad flag is reported before a missing file.
+  const needsClock = last(flags, 'clock') === 'true'
+  const clockSocket = testClockSocket(needsClock)
   const options = clusterOptionsOf(flags, process.env)
   const listedTokens = await tokensOf(last(flags, 'token-auth-file'))
   const { idle } = flags
@@ -32,8 +35,11 @@ async function main(words: readonly string[]): Promise<void> {
     ...gates,
     ...(await storeOf(flags)),
     listedTokens,
+    keepsHistory: clockSocket !== undefined,
     settings: { ...settings, isPlain: options.controllerManagers === 0 }
   })
+  if (clockSocket !== undefined)
+    await offerClock(cluster, clockSocket).catch(error => (needsClock ? Promise.reject(error) : say(error.message)))
   sayVersionHints(cluster, say)
   await cluster.ready(say)
   say(`serving at ${cluster.apiUrl}`)

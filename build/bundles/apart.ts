@@ -2,7 +2,7 @@
 //
 // Those are the host's ports that its actors do not name, for an actor that comes into the thread later; the API server's rules and the stand-ins'
 // images where only a flag needs them; and what injects faults, measures the first write after them, shows them as objects, runs the page's
-// experiments and changes nodes.
+// experiments, changes nodes and moves the clocks of programs.
 
 import { readFileSync } from 'node:fs'
 import type { Plugin } from 'esbuild'
@@ -17,6 +17,7 @@ export const filesApart = {
   objects: 'lib/cluster/objects/objects.js',
   experiments: 'lib/cluster/control/experiments.js',
   'first-write': 'lib/cluster/control/first-write.js',
+  followers: 'lib/cluster/control/followers.js',
   nodes: 'lib/cluster/control/nodes.js'
 } as const
 
@@ -29,6 +30,7 @@ const importsApart: readonly (readonly [RegExp, keyof typeof filesApart])[] = [
   [/\/objects\/objects\.js$/, 'objects'],
   [/^\.\/experiments\.js$/, 'experiments'],
   [/^\.\/first-write\.js$/, 'first-write'],
+  [/^\.\/followers\.js$/, 'followers'],
   [/^\.\/nodes\.js$/, 'nodes']
 ]
 

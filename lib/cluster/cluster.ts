@@ -15,6 +15,7 @@ import { machineOf } from '../runtime/actor/index.js'
 import { type ClusterOptions, etcdPortsOf, keptInOf } from './cluster-options.js'
 import { answerControl, type ControlledCluster } from './control/control.js'
 import type { Experiments } from './control/experiments.js'
+import type { Followers } from './control/followers.js'
 import type { History } from './control/history.js'
 import { ActionLog } from './control/page.js'
 import type { Remembered } from './control/reset.js'
@@ -64,6 +65,8 @@ export class Cluster implements ControlledCluster {
   remembered: Remembered | undefined
   /** There once the page has started one. */
   experiments: Experiments | undefined
+  /** Set once a program has been offered the cluster's clock. */
+  followers: Followers | undefined
   readonly startedMs = performance.now()
   readonly #ground: Ground
   readonly #pki: Pki | undefined
@@ -296,6 +299,7 @@ export class Cluster implements ControlledCluster {
   async #stop(): Promise<void> {
     this.#faults?.host.stop()
     this.#entrance.close()
+    this.followers?.close()
     this.#tryToKeepFacts()
     if (isShared(this.shape)) await giveLeasesBack(this)
     await this.runtime.stopActor(clusterSupervisor, 'the cluster stops')

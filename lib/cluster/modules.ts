@@ -9,6 +9,8 @@ export const processUrl = new URL(`${bundle}cluster-process.js`, import.meta.url
 /** What it runs first for real containers. */
 export const outerUrl = new URL(`${bundle}outer-process.js`, import.meta.url)
 export const janitorUrl = new URL(`${bundle}janitor-process.js`, import.meta.url)
+/** What a Node program preloads to follow the cluster's clock. */
+export const clockPreloadUrl = new URL(`${bundle}clock-preload.js`, import.meta.url)
 export const rosterUrl = new URL(`${bundle}roster.js`, import.meta.url).href
 
 /** The bundles that hold the code of several actors. Each other actor has a bundle of its own name, and so has the kube-proxy. */

@@ -15,6 +15,7 @@ export {
   type WatchEvent,
   type WatchOptions
 } from './client.js'
+export { goClockFlag } from './clock/go-overlay.js'
 export { archiveOf } from './envtest/archive.js'
 export { envtestFolder, envtestPrograms } from './envtest/folder.js'
 export type { RuleHandle } from './rule-handle.js'

@@ -5,7 +5,16 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { fileURLToPath } from 'node:url'
-import type { HistoryOptions, NamedProgram, NodeChanged, NodeOptions, PastReply, ResetOptions, SettleReply } from '../cluster/index.js'
+import type {
+  FollowParams,
+  HistoryOptions,
+  NamedProgram,
+  NodeChanged,
+  NodeOptions,
+  PastReply,
+  ResetOptions,
+  SettleReply
+} from '../cluster/index.js'
 import { advance, outerUrl, processUrl, refuseWindows } from '../cluster/index.js'
 import type { Fault } from '../faults/index.js'
 import { callControl, controlSocketPath } from '../io/control/node/index.js'
@@ -117,6 +126,8 @@ export class RunningCluster {
       kubeconfigFor: (account: Account) => this.kubeconfigFor(account),
       certificate: () => this.certificate(),
       tokenFor: (client: object) => this.#ask('programToken', client) as Promise<string>,
+      follow: (params: FollowParams) => this.#ask('follow', params) as Promise<boolean>,
+      history: (options: HistoryOptions) => this.history(options),
       leaseWriters: () => this.#ask('leaseWriters', {}) as Promise<Record<string, string>>
     }
     return run(host, command, options)
@@ -185,9 +196,9 @@ export class RunningCluster {
     scale: (scale: number) => this.#ask('clock', { scale })
   }
 
-  /** Moves the cluster's clock forward, running every timer that comes due on the way. */
+  /** Moves the cluster's clock forward, running every timer that comes due on the way, also in programs that follow the clock. */
   async advance(advanceMs: number): Promise<void> {
-    await advance(params => this.#ask('clock', params), advanceMs)
+    await advance(params => this.#ask('clock', params, advanceTimeoutMs), advanceMs)
   }
 
   /** Stops the cluster and waits until it is cleaned up. It is safe to call this more than once. */
@@ -206,12 +217,14 @@ export class RunningCluster {
     return this.stop()
   }
 
-  #ask(method: string, params: unknown): Promise<unknown> {
-    return callControl(controlSocketPath(this.dataDir), { method, params }, answerTimeoutMs)
+  #ask(method: string, params: unknown, timeoutMs = answerTimeoutMs): Promise<unknown> {
+    return callControl(controlSocketPath(this.dataDir), { method, params }, timeoutMs)
   }
 }
 
 const answerTimeoutMs = 60_000
+/** Programs that follow the clock do their work on the way. */
+const advanceTimeoutMs = 540_000
 
 /** Starts a cluster. Resolves when the API is serving and every node is Ready. If that fails, it cleans up and rejects. */
 export async function startCluster({ crds = [], ...options }: StartOptions = {}): Promise<RunningCluster> {

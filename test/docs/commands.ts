@@ -20,6 +20,7 @@ const envtestFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
     '--authorization-mode': 'the same as in `kabuki up`; default: AlwaysAllow',
     '--bind-address': 'the address to serve the API on; default: 127.0.0.1',
     '--cert-dir': 'the directory with `apiserver.crt` and `apiserver.key`; default: /var/run/kubernetes',
+    '--clock': 'fail unless the test [follows the clock](clock.md#go-tests)',
     '--controllers':
       'the controllers to run: `all`, or names as in `kabuki up`; default: `KABUKI_CONTROLLERS`, or [four](envtest.md#what-runs)',
     '--disable-admission-plugins': 'comma-separated admission plugins to disable',

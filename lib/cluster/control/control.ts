@@ -13,6 +13,7 @@ import type { NewController } from './controllers.js'
 import type { DrainParams } from './drain.js'
 import type { Experiments } from './experiments.js'
 import type { ProbedCluster } from './first-write.js'
+import type { FollowParams, SkipParams } from './followers.js'
 import type { HistoryOptions, Whose } from './history.js'
 import type { NamedProgram } from './images.js'
 import type { JoinParams } from './join.js'
@@ -89,8 +90,6 @@ export async function answerControl(cluster: ControlledCluster, { method, params
     case 'emptyWrite': // The `--wait` of earlier releases calls this, and ignores the response.
     case 'firstWrite':
       return (await import('./first-write.js')).firstWriteAfter(cluster, params as { readonly id?: string })
-    case 'clock':
-      return moveClock(cluster, params as ClockParams)
     case 'ready':
       return whenReady(cluster)
     case 'down':
@@ -125,9 +124,13 @@ async function answerAboutExperiments(cluster: ControlledCluster, method: string
   return { progress: cluster.experiments?.progress }
 }
 
-/** What is asked about nodes, their images, users' controllers and programs, and the members of the store. */
+/** What is asked about the clock, nodes, their images, users' controllers and programs, and the members of the store. */
 function answerAboutMachines(cluster: ControlledCluster, method: string, params: unknown): unknown {
   switch (method) {
+    case 'clock':
+    case 'follow':
+    case 'skipIdle':
+      return answerAboutClock(cluster, method, params)
     case 'members':
       return changeMembers(cluster, params as MembersParams)
     case 'replaceMembers':
@@ -175,13 +178,26 @@ async function answerAboutMembers(cluster: ControlledCluster, method: string, pa
   return method === 'memberKeys' ? membershipOf(cluster).handOver() : membershipOf(cluster).list()
 }
 
+/** The code for programs that follow the clock is loaded for the first program. */
+async function answerAboutClock(cluster: ControlledCluster, method: string, params: unknown): Promise<unknown> {
+  if (method === 'clock') return moveClock(cluster, params as ClockParams)
+  const { Followers } = await import('./followers.js')
+  cluster.followers ??= new Followers(cluster)
+  if (method === 'follow') return cluster.followers.answer(params as FollowParams)
+  await cluster.beforeClockMoves()
+  return cluster.followers.skip(params as SkipParams)
+}
+
 async function moveClock(cluster: ControlledCluster, { advanceMs, stepMs, scale }: ClockParams): Promise<unknown> {
-  const { runtime } = cluster
+  const { runtime, followers } = cluster
+  if ((scale ?? 1) !== 1 && followers?.areAny)
+    throw new Error('a program follows the clock, so its speed cannot change: advance it instead')
   if (scale !== undefined && !(scale > 0 && scale <= scaleMax)) throw new Error(`the scale must be above 0 and at most ${scaleMax}`)
   if (stepMs !== undefined && !(stepMs > 0)) throw new Error('the clock step must be greater than 0')
   if ((scale ?? 1) !== 1 || (advanceMs ?? 0) > 0) await cluster.beforeClockMoves()
   if (scale !== undefined) await runtime.setClockScale(scale)
-  if (advanceMs !== undefined) await runtime.advanceClock(advanceMs, stepMs)
+  if (advanceMs !== undefined && advanceMs > 0 && followers?.areAny) await followers.skip({ ms: advanceMs, stepMsMax: stepMs ?? 1_000 })
+  else if (advanceMs !== undefined) await runtime.advanceClock(advanceMs, stepMs)
   cluster.keepFacts()
   return { clusterTime: new Date(runtime.clock.nowMs()).toISOString(), timeScale: runtime.clock.scale }
 }

@@ -41,7 +41,7 @@ export class ProcessGroups {
 }
 
 /** R: it runs, or waits for a processor. D: it waits for a disk. */
-const isRunnable = (thread: string): boolean => /^[RD]$/.test(statOf(thread)?.state ?? '')
+export const isRunnable = (thread: string): boolean => /^[RD]$/.test(statOf(thread)?.state ?? '')
 
 /** Undefined: it has ended. See proc_pid_stat(5): the name before these fields may itself hold spaces and brackets. */
 function statOf(folder: string): Stat | undefined {

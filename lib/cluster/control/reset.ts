@@ -9,12 +9,14 @@ import type { Ref } from '../../runtime/actor/index.js'
 import { survey } from '../../runtime/threads/index.js'
 import type { StoreMemberProtocol } from '../../store/member/index.js'
 import type { StoreKeyValue, StoreOp, StoreRangeAnswer, StoreRef, StoreTxnAnswer } from '../../store/storage/index.js'
+import type { Followers } from './followers.js'
 import type { History } from './history.js'
 import type { ChangeableCluster } from './machines.js'
 import { storesOf } from './store-members.js'
 
 export interface ResettableCluster extends ChangeableCluster {
   readonly history: History
+  followers: Followers | undefined
   inTurn<V>(change: () => Promise<V>): Promise<V>
   keepFacts(): void
   ready(): Promise<void>
@@ -105,6 +107,7 @@ export async function reset(
   const skippedMs = aheadMsOf(cluster) - then.aheadMs
   if (clock && skippedMs > clockSlackMs) {
     await cluster.runtime.setClockBack(skippedMs)
+    await cluster.followers?.synchronize()
     cluster.keepFacts()
   }
   await compact(cluster, then)

@@ -15,6 +15,7 @@ import type { RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver
 import type { Activity, BriefWait, Ref } from '../../runtime/actor/index.js'
 import { glance, survey } from '../../runtime/threads/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
+import type { Followers } from './followers.js'
 import type { History } from './history.js'
 import { ProcessGroups } from './process-groups.js'
 
@@ -62,6 +63,7 @@ const background = ['leases', 'events']
 
 export interface SettlingCluster extends ClusterInfo {
   readonly history: History
+  followers: Followers | undefined
   beforeClockMoves(): Promise<void>
   keepFacts(): void
 }
@@ -209,7 +211,10 @@ class Settler {
     else if (isReal) await sleep(Math.min(inMs, silenceMsMax))
     else {
       await this.#cluster.beforeClockMoves()
-      await runtime.advanceClock(Math.max(0, inMs))
+      const { followers } = this.#cluster
+      await (followers?.areAny
+        ? followers.skip({ ms: inMs, stepMsMax: 1_000, forMs: overtimeMs })
+        : runtime.advanceClock(Math.max(0, inMs)))
       this.#cluster.keepFacts()
     }
     await this.#lull()

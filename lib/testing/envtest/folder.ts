@@ -1,14 +1,11 @@
 // Creates the folder with the `etcd`, `kube-apiserver` and `kubectl` files that envtest starts.
 //
-// They are short scripts that call into this package, so all projects can share one folder. The folder is named after a hash of its
-// contents and never changes, so concurrent processes create identical copies.
+// They are short scripts that call into this package, so all projects can share one folder.
 
-import { createHash } from 'node:crypto'
-import * as fs from 'node:fs'
-import * as os from 'node:os'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { launchText } from '../../runtime/threads/index.js'
+import { cachedFolder } from '../cached-folder.js'
 
 const bundleDirectory = fileURLToPath(new URL(import.meta.url.includes('/bundle/') ? './' : '../../../bundle/', import.meta.url))
 
@@ -19,9 +16,9 @@ const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
 /**
  * `bundle` is the folder with the bundled programs. With `isPlain`, the API server runs without controllers, as upstream's does. Without a
- * `version`, the API server takes it from its environment.
+ * `version`, the API server takes it from its environment. With `needsClock`, it starts only for a test that follows its clock.
  */
-export function programsOf(node: string, bundle: string, isPlain = false, version?: string): Programs {
+export function programsOf(node: string, bundle: string, isPlain = false, version?: string, needsClock = false): Programs {
   const start = (file: string, flags = ''): string => `#!/bin/sh
 # kabuki, for envtest
 node=${quoted(node)}
@@ -30,7 +27,8 @@ export KABUKI_PARENT=$PPID
 set -- ${quoted(path.join(bundle, file))}${flags} "$@"
 ${launchText('"$node"')}
 `
-  const flags = (isPlain ? ' --plain' : '') + (version === undefined ? '' : ` --kubernetes-version=${version}`)
+  const flags =
+    (isPlain ? ' --plain' : '') + (needsClock ? ' --clock' : '') + (version === undefined ? '' : ` --kubernetes-version=${version}`)
   return { etcd: start('envtest-etcd.cjs'), 'kube-apiserver': start('envtest-apiserver.cjs', flags), kubectl }
 }
 
@@ -50,22 +48,7 @@ exit 127
 `
 
 /** Returns scripts that run this package with the current Node binary. */
-export const envtestPrograms = (isPlain: boolean, version?: string): Programs =>
-  programsOf(process.execPath, bundleDirectory, isPlain, version)
+export const envtestPrograms = (isPlain: boolean, version?: string, needsClock = false): Programs =>
+  programsOf(process.execPath, bundleDirectory, isPlain, version, needsClock)
 
-export function envtestFolder(programs: Programs): string {
-  const digest = createHash('sha256').update(JSON.stringify(programs)).digest('hex').slice(0, 12)
-  const parent = path.join(process.env.XDG_CACHE_HOME || path.join(os.homedir(), '.cache'), 'kabuki')
-  const folder = path.join(parent, `envtest-${digest}`)
-  if (fs.existsSync(folder)) return folder
-  fs.mkdirSync(parent, { recursive: true })
-  const making = fs.mkdtempSync(`${folder}-`)
-  for (const [name, text] of Object.entries(programs)) fs.writeFileSync(path.join(making, name), text, { mode: 0o755 })
-  try {
-    fs.renameSync(making, folder)
-  } catch (error) {
-    fs.rmSync(making, { recursive: true, force: true })
-    if (!fs.existsSync(folder)) throw error // Otherwise another process has just created it.
-  }
-  return folder
-}
+export const envtestFolder = (programs: Programs): string => cachedFolder('envtest', programs, () => programs)

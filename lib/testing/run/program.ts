@@ -13,6 +13,7 @@ import type { BoundRole } from './install.js'
 import { asInPod, hostNetwork, type Network, restoring } from './namespaces.js'
 import { checkOptions, type OptionTypes } from './options.js'
 import { ephemeralPortFirst, portsOf } from './ports.js'
+import { type ClockHost, ProgramClock } from './program-clock.js'
 import { type Backend, type WebhookRelay, webhookPortDefault } from './webhook-relay.js'
 
 export interface ReplicaOptions {
@@ -44,6 +45,7 @@ export interface Template {
   readonly files: Readonly<Record<string, string>>
   readonly relay: WebhookRelay | undefined
   readonly programs: Programs
+  readonly clock: ClockHost
   /** A new user, the text of its kubeconfig, and with `inCluster` the files of its service account. */
   identity(): Promise<{ readonly user: string; readonly kubeconfig: string; readonly login: Readonly<Record<string, string>> | undefined }>
   network(): Promise<Network>
@@ -75,6 +77,7 @@ export class Program {
   readonly #files: Readonly<Record<string, string>>
   readonly #onExit: ReplicaOptions['onExit']
   readonly #guard: Guard
+  readonly #clock: ProgramClock
   readonly #claims: ClaimedPort[] = []
   #network = hostNetwork
   /** The command prefix that mounts a pod's files. */
@@ -106,6 +109,7 @@ export class Program {
   private constructor(template: Template, identity: Awaited<ReturnType<Template['identity']>>, onExit: ReplicaOptions['onExit']) {
     const folder = mkdtempSync(join(tmpdir(), 'kabuki-program-'))
     this.#guard = new Guard(folder)
+    this.#clock = new ProgramClock(template.clock, identity.user, folder)
     this.#template = template
     this.#files = { ...template.files, [kubeconfigFile]: identity.kubeconfig }
     this.#onExit = onExit
@@ -166,12 +170,19 @@ export class Program {
     if (this.#process === undefined) throw new Error(`${this.user} is not running`)
     this.#process.signal('SIGSTOP')
     this.#isPaused = true
+    void this.#clock.tell('pause')
     this.#template.relay?.hangUp()
   }
 
   resume(): void {
     this.#process?.signal('SIGCONT')
     this.#isPaused = false
+    void this.#clock.tell('resume')
+  }
+
+  /** Whether the running process follows the cluster's clock. */
+  followsClock(): Promise<boolean> {
+    return this.#clock.tell('ask')
   }
 
   /** Deletes the program's Leases, as if they had expired. Resolves to the number deleted. */
@@ -211,6 +222,7 @@ export class Program {
       relay?.backends.delete(this.#backend)
       if (relay?.backends.size === 0) relay.close()
       this.#network.close()
+      await this.#clock.tell('close')
       await Promise.all([this.#guard.close(), ...this.#claims.map(claim => claim.release())])
     })
     return this.#stopped
@@ -221,6 +233,7 @@ export class Program {
     for (const _ of [...words, ...Object.values(env)].join(' ').matchAll(/\{port\}/g)) this.#claims.push(await claimProgramPort())
     this.#network = await this.#template.network()
     if (this.#stopped === undefined) this.#template.programs.set(this, this.#network.pids)
+    await this.#clock.offer(this.group, this.#network.pids)
     this.#renewFolder()
     this.#asInPod = await asInPod(join(dirname(this.dir), 'run'), { namespace, ...login }, this.webhooks.length > 0 ? this.dir : undefined)
     if (login !== undefined && this.#asInPod.length === 0)
@@ -241,7 +254,7 @@ export class Program {
       )
     const command = this.#template.words.map(filled)
     const given = Object.fromEntries(Object.entries(this.#template.env).map(([name, value]) => [name, filled(value)]))
-    const env = { HOME: this.dir, TMPDIR: this.dir, KUBECONFIG: this.kubeconfig, ...given }
+    const env = { HOME: this.dir, TMPDIR: this.dir, KUBECONFIG: this.kubeconfig, ...given, ...this.#clock.env(given) }
     const inPod = this.#asInPod.length === 0 ? [] : [...this.#asInPod, ...restoring(env)]
     const started = await ProcessGroup.start({
       words: [...this.#network.words, ...inPod, ...command],
@@ -260,6 +273,7 @@ export class Program {
       this.#exits = [...this.#exits, exit].slice(-exitsMax)
       this.#onExit?.(exit)
     })
+    await this.#clock.confirm(() => this.#process === started).catch(error => this.#kill().then(() => Promise.reject(error)))
   }
 
   async #kill(): Promise<void> {

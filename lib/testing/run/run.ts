@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
+import type { FollowParams, HistoryOptions } from '../../cluster/index.js'
 import { executable } from '../../io/process/node/index.js'
 import { isMap } from '../../kubernetes/object/index.js'
 import type { Account } from '../accounts.js'
@@ -21,6 +22,11 @@ export interface RunOptions extends InstallOptions, ReplicaOptions {
   readonly isolate?: boolean
   /** Gives the program the token, CA and variables with which it would log in from a pod. This needs Linux and a mount namespace. */
   readonly inCluster?: boolean
+  /**
+   * `true` makes a Node program follow the cluster's clock, and rejects a program that does not. `false` keeps real time. By default, a
+   * Go program follows if it was built with the flag from `kabuki clock go-flag`.
+   */
+  readonly clock?: boolean
 }
 
 export interface ProgramHost {
@@ -32,12 +38,15 @@ export interface ProgramHost {
   kubeconfigFor(account: Account): Promise<string>
   tokenFor(client: { readonly user: string; readonly groups: readonly string[] }): Promise<string>
   certificate(): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }>
+  follow(params: FollowParams): Promise<boolean>
+  history(options: HistoryOptions): Promise<readonly unknown[]>
   leaseWriters(): Promise<Readonly<Record<string, string>>>
 }
 
 const optionTypes: OptionTypes = {
   ...{ crds: undefined, rbac: undefined, webhooks: undefined, namespace: 'string', env: undefined, cwd: 'string', isolate: 'boolean' },
   inCluster: 'boolean',
+  clock: 'boolean',
   ...replicaOptionTypes
 }
 const certificateFolders = ['.', `${webhookFolder}/serving-certs`]
@@ -70,6 +79,11 @@ export async function run(host: ProgramHost, command: readonly string[], options
         files: Object.fromEntries(certificateFolders.flatMap(folder => certificates.map(([name, text]) => [`${folder}/${name}`, text]))),
         wordsOf: other => readCommand(other, { ...options, cwd }).words,
         programs: host.programs,
+        clock: {
+          isWanted: options.clock,
+          ask: host.follow,
+          hasAsked: async user => (await host.history({ user, reads: true })).length > 0
+        },
         network: async () => (options.isolate === true ? ownNetwork(Number(port), relay !== undefined) : hostNetwork),
         freeLeases: async user => freeLeases(client, user, await host.leaseWriters())
       },

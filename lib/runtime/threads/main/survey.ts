@@ -15,6 +15,12 @@ export async function survey(where: Whereabouts): Promise<Activity> {
   return where.turns === before ? activity : moving
 }
 
+/** Resolves when every thread has read what had arrived on its sockets before the call. That takes two turns of its event loop. */
+export async function flush(where: Whereabouts): Promise<void> {
+  const awake = where.threads.filter(({ paused }) => !paused)
+  await Promise.all(awake.map(handle => handle.unlessPaused(thread => thread.clockMoved().then(() => thread.clockMoved()))))
+}
+
 /** One round, which may miss a message. A thread that is paused or ends is left out. One that is still loading answers when it has. */
 export async function glance(where: Whereabouts): Promise<Activity> {
   const all: Activity[] = []

@@ -1,0 +1,232 @@
+// Moves the cluster's clock together with the programs that follow it.
+//
+// The clock moves only while the cluster and all of these programs are idle, with nothing in flight between them. So no request times out
+// because of a step, and a leader renews its Lease after each step before anyone can find it expired.
+
+import { once } from 'node:events'
+import { createServer, type Server, type Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { RecordedRequest } from '../../kubernetes/apiserver/index.js'
+import { flush, survey } from '../../runtime/threads/index.js'
+import type { ClusterActors } from '../cluster-info.js'
+import { Follower, type FollowingProgram } from './follower.js'
+import type { History } from './history.js'
+import { stepMsOf } from './pace.js'
+import { isRunnable } from './process-groups.js'
+
+interface FollowedCluster extends ClusterActors {
+  readonly history: History
+  beforeClockMoves(): Promise<void>
+}
+
+export type FollowParams =
+  | ({ readonly action: 'listen'; readonly socket: string } & Omit<FollowingProgram, 'isPaused'>)
+  | { readonly action: 'ask' | 'pause' | 'resume' | 'close'; readonly user: string }
+
+export interface SkipParams {
+  readonly ms: number
+  readonly stepMsMax: number
+  /** The real time after which the call returns what it has skipped so far. */
+  readonly forMs?: number
+  /** The `steps` of the previous reply, if this call continues that one. */
+  readonly steps?: number
+  /** The users of the programs that must follow. The call returns as soon as one does not. */
+  readonly users?: readonly string[]
+  /** Returns after the first request that is not routine. */
+  readonly untilRequest?: boolean
+}
+
+export interface SkipReply {
+  readonly skippedMs: number
+  readonly steps: number
+}
+
+/** A standby takes over a Lease that it has not seen change for 15 s, so it must see several renewals in that time. */
+const replicaStepMsMax = 2_000
+const busyMsMax = 30_000
+/** A component that retries for this long while nothing changes is waiting for something that does not come. */
+const retriesMs = 2_000
+const lookMsMax = 50
+/** A sleep is skipped in steps of at most a hundredth of it, but these may be a second long. */
+const stepsPerSleep = 100
+const sleepStepMsMin = 1_000
+const socketPathMax = 100 // Node truncates a longer path without an error.
+
+export class Followers {
+  readonly #cluster: FollowedCluster
+  readonly #programs = new Map<string, { readonly program: FollowingProgram; readonly server: Server }>()
+  readonly #all = new Set<Follower>()
+  #turn: Promise<unknown> = Promise.resolve()
+  #requests = 0
+  /** When the last request arrived, on the cluster's clock. */
+  #requestedAtMs = 0
+  #retriesSinceMs: number | undefined
+  #delayMs: number | undefined
+
+  constructor(cluster: FollowedCluster) {
+    this.#cluster = cluster
+    cluster.history.listen(request => this.#heard(request))
+  }
+
+  get areAny(): boolean {
+    return this.#all.size > 0
+  }
+
+  /** Resolves to whether a process of the program follows the clock. */
+  async answer(params: FollowParams): Promise<boolean> {
+    const known = this.#programs.get(params.user)
+    if (params.action === 'listen') await this.#listen(params.socket, { ...params, isPaused: false })
+    else if (known !== undefined && params.action === 'close') {
+      known.server.close()
+      this.#programs.delete(params.user)
+    } else if (known !== undefined && params.action !== 'ask') known.program.isPaused = params.action === 'pause'
+    return this.#follows(params.user)
+  }
+
+  /** Tells every program the time, for example after the clock was set back. */
+  async synchronize(): Promise<void> {
+    await Promise.all([...this.#all].map(follower => follower.catchUp(this.#aheadMs, true)))
+  }
+
+  /** Rejects if the cluster or a program is never idle, unless `forMs` expires first. */
+  skip(params: SkipParams): Promise<SkipReply> {
+    return this.#inTurn(() => this.#skip(params, skippedMs => params.ms - skippedMs))
+  }
+
+  close(): void {
+    for (const { server } of this.#programs.values()) server.close()
+    for (const follower of this.#all) follower.close()
+  }
+
+  async #listen(socket: string, program: FollowingProgram): Promise<void> {
+    if (Buffer.byteLength(socket) > socketPathMax) throw new Error(`the path ${socket} is too long for a socket: set a shorter TMPDIR`)
+    const server = createServer(connection => this.#accept(connection, program))
+    await once(server.listen(socket).unref(), 'listening')
+    this.#programs.set(program.user, { program, server })
+  }
+
+  #accept(connection: Socket, program: FollowingProgram): void {
+    if (this.#cluster.runtime.clock.scale !== 1) return void connection.destroy()
+    // If the clock cannot move, the test sleeps in real time.
+    const onSleep = (): void => void this.#inTurn(() => this.#skipSleep(follower)).catch(() => undefined)
+    const follower = new Follower(connection.unref(), program, onSleep)
+    program.isPaused = false
+    this.#all.add(follower)
+    this.#requestedAtMs = this.#cluster.runtime.clock.nowMs()
+    connection.on('close', () => this.#all.delete(follower))
+    void follower.catchUp(this.#aheadMs, true)
+  }
+
+  /** A test that is never idle gets no error. It sleeps in real time until it is. */
+  async #skipSleep(follower: Follower): Promise<void> {
+    const leftMs = (): number => (this.#all.has(follower) ? follower.sleepsUntilMs - follower.sight.nowMs : 0)
+    await this.#cluster.beforeClockMoves()
+    while (this.#all.has(follower) && (await follower.look()) === 'busy') await sleep(lookMsMax)
+    const stepMsMax = Math.max(sleepStepMsMin, leftMs() / stepsPerSleep)
+    while (leftMs() > 0 && !this.#cluster.isStopping) await this.#skip({ stepMsMax }, leftMs).catch(() => sleep(lookMsMax))
+  }
+
+  async #skip(params: Omit<SkipParams, 'ms'>, leftMs: (skippedMs: number) => number): Promise<SkipReply> {
+    const { runtime } = this.#cluster
+    const { forMs = Number.POSITIVE_INFINITY, users = [], untilRequest = false } = params
+    const [untilMs, requests] = [performance.now() + forMs, this.#requests]
+    const isCutShort = (): boolean =>
+      performance.now() >= untilMs || (untilRequest && this.#requests !== requests) || !users.every(user => this.#follows(user))
+    let skippedMs = 0
+    let { steps = 0 } = params
+    for (; (await this.#untilIdle(isCutShort)) && leftMs(skippedMs) > 0 && !isCutShort(); steps++) {
+      const stepMsMax = this.#hasReplicas ? Math.min(replicaStepMsMax, params.stepMsMax) : params.stepMsMax
+      const pace = { quietMs: runtime.clock.nowMs() - this.#requestedAtMs, steps, stepMsMax }
+      const sights = this.#awake.map(({ sight }) => sight)
+      const stepMs = Math.min(leftMs(skippedMs), stepMsOf(pace, sights, this.#delayMs))
+      // A process that connects during the step gets the new time at once.
+      for (const follower of this.#all) follower.behindMs += stepMs
+      await runtime.advanceClock(stepMs, stepMs)
+      await this.#catchUp()
+      skippedMs += stepMs
+    }
+    // A paused program reads this when it continues.
+    for (const follower of this.#all) if (follower.behindMs > 0) void follower.catchUp(this.#aheadMs, true)
+    return { skippedMs, steps }
+  }
+
+  async #catchUp(): Promise<void> {
+    const behind = this.#awake.filter(({ behindMs }) => behindMs > 0)
+    await Promise.all(behind.map(follower => follower.catchUp(this.#aheadMs, false)))
+  }
+
+  /** Resolves to false if it was cut short. It never leaves a program behind the cluster. */
+  async #untilIdle(isCutShort: () => boolean): Promise<boolean> {
+    for (const beganMs = performance.now(); ; ) {
+      const busy = await this.#whoIsBusy()
+      const waitedMs = performance.now() - beganMs
+      const isBehind = this.#awake.some(({ behindMs }) => behindMs > 0)
+      if (busy === undefined && !isBehind) return true
+      if (!isBehind && isCutShort()) return false
+      if (busy === undefined) await this.#catchUp()
+      else await sleep(Math.min(lookMsMax, waitedMs / 8))
+      if (waitedMs < busyMsMax) continue
+      await this.synchronize()
+      throw new Error(`the clock moves only while everything is idle, but ${busy ?? 'a program'} has been busy for ${busyMsMax / 1_000} s`)
+    }
+  }
+
+  /**
+   * Follows the path of a message: from the programs through their relays to the cluster, and back. Anything that was in flight at the
+   * first look has changed a program's count, or keeps someone busy, by the second.
+   */
+  async #whoIsBusy(): Promise<string | undefined> {
+    const { where } = this.#cluster.runtime
+    const followers = this.#awake
+    const first = async (isBusy: (state: string) => boolean): Promise<string | undefined> => {
+      const states = await Promise.all(followers.map(follower => follower.look()))
+      return followers[states.findIndex(isBusy)]?.program.user
+    }
+    const relaying = (): string | undefined =>
+      followers.find(({ program }) => program.relays.some(pid => isRunnable(`/proc/${pid}`)))?.program.user
+    const before = (await first(state => state === 'busy')) ?? relaying()
+    if (before !== undefined) return before
+    await flush(where)
+    const { isMoving, waits, delay } = await survey(where)
+    if (isMoving) return 'the cluster'
+    this.#delayMs = delay?.inMs
+    // A store member's timer `wake` sends Raft's heartbeats, which never end.
+    const retrying = waits.find(({ name }) => name !== 'wake')
+    this.#retriesSinceMs = retrying && (this.#retriesSinceMs ?? performance.now())
+    if (retrying !== undefined && performance.now() - (this.#retriesSinceMs ?? 0) < retriesMs) return retrying.address
+    return relaying() ?? (await first(state => state !== 'idle')) ?? (this.#awake.length > followers.length ? 'a new process' : undefined)
+  }
+
+  /** Kubelets and leaders send requests all the time, and a test may poll. */
+  #heard({ user, groups, resource, changed }: RecordedRequest): void {
+    if (resource === 'leases' || resource === 'events' || (resource === 'nodes' && user.startsWith('system:node:'))) return
+    const isOwn = [...this.#programs.values()].some(({ program }) => groups.includes(program.group))
+    if (!changed && !isOwn) return
+    if (changed) this.#retriesSinceMs = undefined
+    this.#requests++
+    this.#requestedAtMs = this.#cluster.runtime.clock.nowMs()
+  }
+
+  #follows(user: string): boolean {
+    return [...this.#all].some(({ program }) => program.user === user)
+  }
+
+  get #awake(): Follower[] {
+    return [...this.#all].filter(({ program }) => !program.isPaused)
+  }
+
+  get #hasReplicas(): boolean {
+    const programs = new Set(this.#awake.map(({ program }) => program))
+    return new Set([...programs].map(({ group }) => group)).size < programs.size
+  }
+
+  get #aheadMs(): number {
+    return this.#cluster.runtime.clock.nowMs() - Date.now()
+  }
+
+  #inTurn<V>(work: () => Promise<V>): Promise<V> {
+    const done = this.#turn.then(work)
+    this.#turn = done.catch(() => undefined)
+    return done
+  }
+}

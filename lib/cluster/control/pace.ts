@@ -1,0 +1,41 @@
+// Decides how far the clock moves in one step while programs follow it.
+//
+// An idle operator has several timers a second, so going from timer to timer would take hours for a day. Instead, steps grow while nothing
+// happens. A timer that is much shorter than the step fires late and only once, as after a laptop's sleep. A longer one fires on time.
+
+/** The timers of an idle program, on its own monotonic clock. */
+export interface TimerSight {
+  readonly nowMs: number
+  readonly dues: readonly number[]
+  /** The timers that were already waiting before the last step. */
+  readonly lasting: readonly number[]
+}
+
+export interface Pace {
+  /** The time since the last request that was not routine. */
+  readonly quietMs: number
+  /** The number of steps so far. */
+  readonly steps: number
+  readonly stepMsMax: number
+}
+
+const strideMsMin = 250
+/** Steps grow by this factor even if a program keeps sending requests, which limits their number. */
+const growth = 1.05
+/** A work queue sets its timer again and again, for nearly the same moment. */
+const sameTimerMs = 50
+
+export const lastingTimers = (before: readonly number[], now: readonly number[]): number[] =>
+  now.filter(dueMs => before.some(other => Math.abs(other - dueMs) <= sameTimerMs))
+
+/** `delayMs` is the time until the next pod has started or stopped. */
+export function stepMsOf({ quietMs, steps, stepMsMax }: Pace, sights: readonly TimerSight[], delayMs = Number.POSITIVE_INFINITY): number {
+  const strideMs = Math.min(stepMsMax, Math.max(quietMs, strideMsMin * growth ** steps))
+  const waitsMs = sights.flatMap(({ nowMs, dues, lasting }) =>
+    [...lasting, ...dues.filter(dueMs => dueMs - nowMs >= strideMs / 4)].map(dueMs => dueMs - nowMs)
+  )
+  const allMs = [strideMs, delayMs, ...waitsMs]
+  // Timers that are close together share a step, so a thousand of them cost no more steps than a few.
+  const nearMs = allMs.filter(ms => ms <= strideMs / 16)
+  return Math.ceil(nearMs.length > 0 ? Math.max(1, ...nearMs) : Math.min(...allMs))
+}

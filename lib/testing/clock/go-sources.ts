@@ -1,0 +1,389 @@
+// The Go code that makes a program follow a cluster's clock: files that are added to the standard library, and lines that are changed in it.
+//
+// lib/cluster/control/follower.ts describes the protocol. Without a cluster, both offsets stay 0 and the program behaves as usual.
+
+/** The releases that upstream supports. The code below uses internals of the runtime, so test each new release before you add it. */
+export const goReleases = ['1.26', '1.27']
+
+export interface GoEdit {
+  /** The path below GOROOT/src. */
+  readonly file: string
+  /** Text that occurs exactly once in the file. */
+  readonly old: string
+  readonly replacement: string
+}
+
+const append = (file: string, old: string, added: string): GoEdit => ({ file, old, replacement: `${old} ${added}` })
+const countsTransfer = 'if !fd.isFile { defer kabukiTransferred() }'
+
+/** No edit adds a line, so stack traces keep their line numbers. */
+export const goEdits: readonly GoEdit[] = [
+  append('runtime/time_nofake.go', 'return nanotime1()', '+ kabukiSkipped.Load()'),
+  { file: 'runtime/time.go', old: 'return time_now()', replacement: 'return kabukiNow()' },
+  append('runtime/time.go', 'func timeSleep(ns int64) {', 'if ns >= 1e9 && kabukiOnSleep != nil { kabukiOnSleep(ns) }'),
+  append('internal/poll/fd_unix.go', 'func (fd *FD) Read(p []byte) (int, error) {', countsTransfer),
+  append('internal/poll/fd_unix.go', 'func (fd *FD) Write(p []byte) (int, error) {', countsTransfer),
+  { file: 'net/http/client.go', old: 'resp, err = rt.RoundTrip(req)', replacement: 'resp, err = kabukiRoundTrip(rt, req)' },
+  // The API server checks and issues certificates in real time, and envtest's last only a week.
+  { file: 'crypto/tls/common.go', old: 't = time.Now\n', replacement: 't = kabukiRealNow\n' },
+  append('testing/testing.go', 'm.timer = time.AfterFunc(*timeout, func() {', 'if kabukiPostponed(m, deadline) { return }')
+]
+
+const runtime = `package runtime
+
+import (
+	"internal/runtime/atomic"
+	_ "unsafe"
+)
+
+var (
+	// How far the monotonic clock and the wall clock are ahead of the machine's. Only the wall clock can be set back.
+	kabukiSkipped, kabukiAhead atomic.Int64
+	// The number of reads and writes on network connections.
+	kabukiTransfers atomic.Int64
+	kabukiOnSleep   func(int64)
+)
+
+// A system call that has lasted this long is waiting for something else, such as a child process.
+const kabukiBlockedNs = 2e9
+
+func kabukiNow() (int64, int32, int64) {
+	sec, nsec, mono := time_now()
+	if ahead := kabukiAhead.Load(); ahead != 0 {
+		all := sec*1e9 + int64(nsec) + ahead
+		sec, nsec = all/1e9, int32(all%1e9)
+	}
+	return sec, nsec, mono + kabukiSkipped.Load()
+}
+
+//go:linkname kabukiOffsets
+func kabukiOffsets() (skipped, ahead int64) { return kabukiSkipped.Load(), kabukiAhead.Load() }
+
+//go:linkname kabukiTransferred
+func kabukiTransferred() { kabukiTransfers.Add(1) }
+
+//go:linkname kabukiWatchSleeps
+func kabukiWatchSleeps(f func(int64)) { kabukiOnSleep = f }
+
+// kabukiMove moves both clocks. If transfers is not negative, it does so only if the program is idle and has not used the network since.
+//
+//go:linkname kabukiMove
+func kabukiMove(ahead, by, transfers int64) bool {
+	stw := stopTheWorld(stwAllGoroutinesStack)
+	ok := transfers < 0 || (transfers == kabukiTransfers.Load() && kabukiIsIdle())
+	if ok {
+		kabukiAhead.Store(ahead)
+		kabukiSkipped.Add(by)
+		// Skipped time makes no garbage, so it must not force a collection.
+		if memstats.last_gc_nanotime != 0 {
+			atomic.Xadd64(&memstats.last_gc_nanotime, by)
+		}
+	}
+	startTheWorld(stw)
+	if netpollinited() {
+		netpollBreak()
+	}
+	return ok
+}
+
+// kabukiLook stores the due times of the timers in dues and returns their number, or -1 if the program is not idle.
+//
+//go:linkname kabukiLook
+func kabukiLook(dues []int64) (count int, transfers, now int64) {
+	// Starting the world polls the network, so goroutines whose data has arrived are runnable in the second round.
+	startTheWorld(stopTheWorld(stwAllGoroutinesStack))
+	stw := stopTheWorld(stwAllGoroutinesStack)
+	isIdle := kabukiIsIdle()
+	transfers, now = kabukiTransfers.Load(), nanotime()
+	for _, pp := range allp {
+		for _, entry := range pp.timers.heap {
+			if t := entry.timer; t.state&timerZombie == 0 && t.when > 0 && count < len(dues) {
+				isIdle = isIdle && t.when > now
+				dues[count] = t.when
+				count++
+			}
+		}
+	}
+	startTheWorld(stw)
+	if !isIdle {
+		count = -1
+	}
+	return
+}
+
+// The world must be stopped.
+func kabukiIsIdle() bool {
+	self, now, isIdle := getg(), nanotime(), gcphase == _GCoff
+	forEachGRace(func(gp *g) {
+		status := readgstatus(gp) &^ _Gscan
+		if gp == self || (status != _Grunnable && status != _Grunning && status != _Gpreempted && status != _Gsyscall) {
+			return
+		}
+		if status == _Gsyscall {
+			if funcname(findfunc(gp.startpc)) == "os/signal.loop" {
+				return
+			}
+			// The runtime clears this field when the call returns.
+			if gp.waitsince == 0 {
+				gp.waitsince = now
+			}
+			if now-gp.waitsince > kabukiBlockedNs {
+				return
+			}
+		}
+		isIdle = isIdle && isSystemGoroutine(gp, false)
+	})
+	return isIdle
+}
+`
+
+const poll = `package poll
+
+import _ "unsafe"
+
+//go:linkname kabukiTransferred runtime.kabukiTransferred
+func kabukiTransferred()
+`
+
+const os = `package os
+
+import (
+	"sync/atomic"
+	"time"
+	_ "unsafe"
+)
+
+var (
+	kabukiCluster  atomic.Pointer[File]
+	kabukiRequests atomic.Int64
+)
+
+// kabukiRequest counts an HTTP request as work until done is called, but for no more than 2 s: after that it is a long poll, or lost.
+//
+//go:linkname kabukiRequest
+func kabukiRequest() (done func()) {
+	if kabukiCluster.Load() == nil {
+		return func() {}
+	}
+	kabukiRequests.Add(1)
+	timer := time.AfterFunc(2*time.Second, func() { kabukiRequests.Add(-1) })
+	return func() {
+		if timer.Stop() {
+			kabukiRequests.Add(-1)
+		}
+	}
+}
+`
+
+const osUnix = `//go:build unix
+
+package os
+
+import (
+	"sync"
+	"syscall"
+	"time"
+	_ "unsafe"
+)
+
+//go:linkname kabukiMove runtime.kabukiMove
+func kabukiMove(ahead, by, transfers int64) bool
+
+//go:linkname kabukiLook runtime.kabukiLook
+func kabukiLook(dues []int64) (count int, transfers, now int64)
+
+//go:linkname kabukiNanotime runtime.nanotime
+func kabukiNanotime() int64
+
+var kabukiConnecting sync.Mutex
+
+func init() { kabukiConnect(Getenv("KABUKI_CLOCK")) }
+
+// kabukiConnect returns when the program has the cluster's time. It returns nil if no cluster listens on the socket.
+func kabukiConnect(socket string) *File {
+	kabukiConnecting.Lock()
+	defer kabukiConnecting.Unlock()
+	if cluster := kabukiCluster.Load(); cluster != nil || socket == "" {
+		return cluster
+	}
+	syscall.ForkLock.RLock()
+	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
+	syscall.CloseOnExec(fd)
+	syscall.ForkLock.RUnlock()
+	if err != nil {
+		return nil
+	}
+	if syscall.Connect(fd, &syscall.SockaddrUnix{Name: socket}) != nil || syscall.SetNonblock(fd, true) != nil {
+		syscall.Close(fd)
+		return nil
+	}
+	cluster, dues := NewFile(uintptr(fd), socket), make([]int64, 512)
+	if !kabukiObey(cluster, dues) {
+		cluster.Close()
+		return nil
+	}
+	kabukiCluster.Store(cluster)
+	go kabukiFollow(cluster, dues)
+	return cluster
+}
+
+func kabukiFollow(cluster *File, dues []int64) {
+	for kabukiObey(cluster, dues) {
+	}
+	kabukiMove(0, 0, -1)
+	kabukiCluster.Store(nil)
+	cluster.Close()
+}
+
+// kabukiObey reads and answers one command. It returns false when the cluster is gone.
+func kabukiObey(cluster *File, dues []int64) bool {
+	var bytes [32]byte
+	for have := 0; have < len(bytes); {
+		n, err := cluster.Read(bytes[have:])
+		if err != nil {
+			return false
+		}
+		have += n
+	}
+	var words [4]int64
+	for at, b := range bytes {
+		words[at/8] = words[at/8]<<8 | int64(b)
+	}
+	if command, aheadMs, byMs, transfers := words[0], words[1], words[2], words[3]; command == 1 {
+		if kabukiMove(aheadMs*1e6, byMs*1e6, transfers) {
+			return kabukiSay(cluster, "moved")
+		}
+		return kabukiSay(cluster, "busy")
+	}
+	for range 20 {
+		if count, transfers, now := kabukiLook(dues); count >= 0 && kabukiRequests.Load() == 0 {
+			for at := range dues[:count] {
+				dues[at] = dues[at]/1e6 + 1
+			}
+			return kabukiSay(cluster, "idle", append([]int64{transfers, now / 1e6}, dues[:count]...)...)
+		}
+		time.Sleep(time.Millisecond)
+	}
+	return kabukiSay(cluster, "busy")
+}
+
+func kabukiSay(cluster *File, word string, numbers ...int64) bool {
+	line := []byte(word)
+	for _, number := range numbers {
+		line = kabukiDigits(append(line, ' '), number)
+	}
+	_, err := cluster.Write(append(line, '\\n'))
+	return err == nil
+}
+
+func kabukiDigits(line []byte, number int64) []byte {
+	if number >= 10 {
+		line = kabukiDigits(line, number/10)
+	}
+	return append(line, byte('0'+number%10))
+}
+
+//go:linkname kabukiSleep
+func kabukiSleep(socket string, ns int64) {
+	if cluster := kabukiConnect(socket); cluster != nil {
+		kabukiSay(cluster, "sleep", kabukiNanotime()/1e6+ns/1e6)
+	}
+}
+`
+
+const http = `package http
+
+import _ "unsafe"
+
+//go:linkname kabukiRequest os.kabukiRequest
+func kabukiRequest() (done func())
+
+func kabukiRoundTrip(rt RoundTripper, req *Request) (*Response, error) {
+	defer kabukiRequest()()
+	return rt.RoundTrip(req)
+}
+`
+
+const tls = `package tls
+
+import (
+	"time"
+	_ "unsafe"
+)
+
+//go:linkname kabukiOffsets runtime.kabukiOffsets
+func kabukiOffsets() (skipped, ahead int64)
+
+func kabukiRealNow() time.Time {
+	_, ahead := kabukiOffsets()
+	return time.Now().Add(-time.Duration(ahead))
+}
+`
+
+const testing = `package testing
+
+import (
+	"time"
+	_ "unsafe"
+)
+
+//go:linkname kabukiOffsets runtime.kabukiOffsets
+func kabukiOffsets() (skipped, ahead int64)
+
+// kabukiPostponed keeps the -timeout of go test in real time.
+func kabukiPostponed(m *M, deadline time.Time) bool {
+	skipped, _ := kabukiOffsets()
+	left := time.Until(deadline) + time.Duration(skipped)
+	if left > 0 {
+		m.timer.Reset(left)
+	}
+	return left > 0
+}
+`
+
+const testingUnix = `//go:build unix
+
+package testing
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"strings"
+	"time"
+	_ "unsafe"
+)
+
+//go:linkname kabukiWatchSleeps runtime.kabukiWatchSleeps
+func kabukiWatchSleeps(func(int64))
+
+//go:linkname kabukiSleep os.kabukiSleep
+func kabukiSleep(socket string, ns int64)
+
+// The API server of kabuki envtest inherits the variable, and listens on that socket.
+func init() {
+	if !Testing() {
+		return
+	}
+	socket := filepath.Join(os.TempDir(), "kabuki-clock-"+strconv.Itoa(os.Getpid())+"-"+strconv.FormatInt(time.Now().UnixNano(), 36))
+	os.Setenv("KABUKI_TEST_CLOCK", socket)
+	kabukiWatchSleeps(func(ns int64) {
+		if _, file, _, _ := runtime.Caller(2); strings.HasSuffix(file, "_test.go") {
+			kabukiSleep(socket, ns)
+		}
+	})
+}
+`
+
+/** The added files, by their path below GOROOT/src. */
+export const goFiles: Readonly<Record<string, string>> = {
+  'runtime/kabuki.go': runtime,
+  'internal/poll/kabuki.go': poll,
+  'os/kabuki.go': os,
+  'os/kabuki_unix.go': osUnix,
+  'net/http/kabuki.go': http,
+  'crypto/tls/kabuki.go': tls,
+  'testing/kabuki.go': testing,
+  'testing/kabuki_unix.go': testingUnix
+}

@@ -1,0 +1,46 @@
+// Tests how far the clock moves in one step while programs follow it.
+
+import t from 'tap'
+import { lastingTimers, stepMsOf } from '../../lib/cluster/control/pace.js'
+
+const dayMs = 86_400_000
+
+/** Lets a day pass for timers with these periods, and returns the times at which each fired. */
+function day(periodsMs: number[], { isBusy = false } = {}) {
+  const timers = periodsMs.map(periodMs => ({ periodMs, dueMs: periodMs, fired: [] as number[] }))
+  let before: number[] = []
+  let steps = 0
+  for (let nowMs = 0; nowMs < dayMs; steps++) {
+    const dues = timers.map(({ dueMs }) => dueMs)
+    const sight = { nowMs, dues, lasting: lastingTimers(before, dues) }
+    nowMs += stepMsOf({ quietMs: isBusy ? 0 : nowMs, steps, stepMsMax: dayMs / 100 }, [sight])
+    before = dues
+    for (const timer of timers.filter(({ dueMs }) => dueMs <= nowMs)) {
+      timer.fired.push(nowMs)
+      timer.dueMs = nowMs + timer.periodMs
+    }
+  }
+  return { steps, fired: timers.map(({ fired }) => fired) }
+}
+
+const every = (periodMs: number): number[] => Array.from({ length: dayMs / periodMs }, (_, at) => (at + 1) * periodMs)
+
+t.test('short timers do not slow a day down, and long ones fire on time', async t => {
+  for (const isBusy of [false, true]) {
+    const { steps, fired } = day([500, 2_000, 30_000, 3_600_000], { isBusy })
+    t.ok(steps < 400, `${steps} steps`)
+    t.strictSame(fired[3], every(3_600_000))
+  }
+  t.strictSame(day([2_000, 300_000]).fired[1], every(300_000))
+})
+
+t.test('many timers share steps', async t => {
+  const { steps } = day(Array.from({ length: 100 }, (_, at) => 300_000 + at * 7_001))
+  t.ok(steps < 3_200, `${steps} steps`)
+})
+
+t.test('after a request the steps are short, and they end when a pod is due', async t => {
+  t.equal(stepMsOf({ quietMs: 0, steps: 0, stepMsMax: 60_000 }, []), 250)
+  t.equal(stepMsOf({ quietMs: dayMs, steps: 0, stepMsMax: 60_000 }, []), 60_000)
+  t.equal(stepMsOf({ quietMs: dayMs, steps: 0, stepMsMax: 60_000 }, [], 2_000), 2_000)
+})
