@@ -3,7 +3,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { getOwn } from '../../../lib/runtime/std/index.js'
 import { jobsMax } from '../../../lib/testing/explore/index.js'
-import { count, duration, filePath, kubernetesVersion, output, timerMsMax } from '../../arguments.js'
+import { advanceMsMax, count, duration, filePath, kubernetesVersion, output, timerMsMax } from '../../arguments.js'
 import { type ExploreFlags, exitCodes, runExploration } from './explore.js'
 
 const repeated =
@@ -59,6 +59,8 @@ export const define = (command: Command): void =>
     )
     .option('--in-cluster', 'let the operator log in as it does in a pod; default: only if it sends no request otherwise')
     .option('--no-isolate', 'let the operator reach servers other than the API server, even where Linux could block them')
+    .option('--clock', 'make a Node operator follow the cluster’s clock, and require it of a Go operator; see `kabuki clock go-flag`')
+    .option('--no-clock', 'keep real time, even for an operator that was built with the clock')
     .optionsGroup('Runs:')
     .option('--for <duration>', 'stop after this long; default: when all plans have run', duration(timerMsMax, 1_000))
     .option('--plan <id>', 'run only this plan; * is a wildcard, and none runs without faults; repeatable', repeated(filled))
@@ -66,6 +68,11 @@ export const define = (command: Command): void =>
     .option('--list', 'observe the operator and print the plan ids without running the plans')
     .option('--patience <duration>', 'how long an idle operator has to fix a difference; default: 65s', duration(3_600_000, 500))
     .option('--no-cache', 'neither use nor keep a reference in ~/.cache/kabuki/explore')
+    .option(
+      '--rest <duration>',
+      'how much time passes at rest, if the operator follows the clock; default: 1d',
+      duration(advanceMsMax, 60_000)
+    )
     .option('--jobs <n>', 'number of clusters to run in parallel; default: based on cores and memory', count(1, jobsMax))
     .addOption(kubernetesVersion())
     .option('--nodes <n>', 'number of nodes in each cluster; default: 1', count(0, 20))

@@ -14,7 +14,7 @@ import { readStepsModule } from './steps-module.js'
 export interface ExploreFlags
   extends Pick<
     ExploreOptions,
-    'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs' | 'fields' | 'upgradeFrom' | 'inCluster' | 'fields'
+    'namespace' | 'env' | 'ignore' | 'accept' | 'out' | 'jobs' | 'fields' | 'upgradeFrom' | 'inCluster' | 'clock'
   > {
   readonly crds?: readonly string[]
   readonly rbac?: readonly string[]
@@ -25,6 +25,7 @@ export interface ExploreFlags
   readonly isolate: boolean
   readonly cache: boolean
   readonly patience?: number
+  readonly rest?: number
   readonly nodes?: number
   readonly kubernetesVersion?: string
   readonly runtime?: 'simulated' | 'stand-in' | 'runc'
@@ -77,6 +78,7 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
     for: forMs,
     plan: plans,
     patience: patienceMs,
+    rest: restMs,
     nodes,
     runtime,
     kubernetesVersion,
@@ -112,6 +114,7 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
     ...(!isolate && { isolate }),
     ...(forMs !== undefined && { forMs }),
     ...(patienceMs !== undefined && { patienceMs }),
+    ...(restMs !== undefined && { restMs }),
     ...(plans !== undefined && { plans })
   }
 }

@@ -13,6 +13,7 @@ import { masked } from './oracles/masked.js'
 import { promises } from './oracles/promises.js'
 import { refused, restless } from './oracles/rest.js'
 import { state } from './oracles/state.js'
+import { atRest } from './oracles/time.js'
 import { upgrade } from './oracles/upgrade.js'
 import type { Reading } from './reading.js'
 import { type Reference, readingOf } from './reference.js'
@@ -44,9 +45,7 @@ export function alarmsOf(reference: Reference, run: Run, control?: Run): Alarm[]
     for (const phase of judgedPhases(run, step)) {
       const context = contextOf(reference, run, step, phase, control)
       if (context === undefined) continue
-      const symptoms = [...(step.isUnseen ? [] : isTakeover(context) ? takeoverOracles : oracles), ...ofAnyStep]
-        .flatMap(oracle => oracle(context))
-        .sort(byRank)
+      const symptoms = [...(step.isUnseen ? [] : oraclesFor(context)), ...ofAnyStep].flatMap(oracle => oracle(context)).sort(byRank)
       const byExcuse = new Map<string | undefined, Symptom[]>()
       // What excuses the cause excuses all that follows from it.
       const ofCause = symptoms[0]?.rank === 'deaf' ? symptoms[0].excuse : undefined
@@ -84,6 +83,9 @@ export function isRight(reference: Reference, run: Run, step: RecordedStep, phas
   const open = [...state(context), ...others.flatMap(oracle => oracle(context)).filter(({ mayHeal }) => mayHeal)]
   return open.every(({ excuse }) => excuse !== undefined)
 }
+
+const oraclesFor = (context: StepContext): readonly Oracle[] =>
+  context.fault === 'rest' ? [atRest, restless] : isTakeover(context) ? takeoverOracles : oracles
 
 function contextOf(reference: Reference, run: Run, step: RecordedStep, phase: Phase, control: Run | undefined): StepContext | undefined {
   const expected = reference.steps.get(step.name)

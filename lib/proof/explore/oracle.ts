@@ -50,6 +50,7 @@ export type OracleName =
   | 'counts'
   | 'commands'
   | 'restless'
+  | 'rest'
   | 'refusal'
 
 /** From what is nearest to a cause to what is most likely a consequence. */

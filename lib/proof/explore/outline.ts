@@ -13,6 +13,7 @@ export interface Outline {
   readonly isElected: boolean
   /** The user has also given the operator's old version. */
   readonly hasOldVersion?: boolean
+  readonly followsClock: boolean
 }
 
 /** Resources are named as in RBAC. */
@@ -64,7 +65,7 @@ export function outlineOf(runs: readonly Run[], plain: Plain): Outline {
   const isElected = runs.every(({ history }) =>
     history.some(entry => entry.changed && entry.resource === 'leases' && entry.user !== stepsUser)
   )
-  return { steps, isElected }
+  return { steps, isElected, followsClock: runs.every(run => run.followsClock) }
 }
 
 export const writeKey = ({ verb, resource, namespace, name, nth }: WriteName): string => `${verb} ${resource} ${namespace}/${name} ${nth}`

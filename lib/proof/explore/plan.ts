@@ -16,6 +16,8 @@ export type PlanKind =
   | 'drift'
   | 'restart'
   | 'upgrade'
+  | 'rest'
+  | 'silent'
 
 export interface Plan {
   /** The same in every exploration of the same steps, and safe in a shell: `kill:create:update:configmaps:web-conf:1`. */

@@ -17,6 +17,7 @@ import { oldLists } from './plans/old-list.js'
 import { failedReads } from './plans/read.js'
 import { refusals } from './plans/refuse.js'
 import { restarts } from './plans/restart.js'
+import { rests, silentWatches } from './plans/time.js'
 import { upgrades } from './plans/upgrade.js'
 
 const planners: readonly Planner[] = [
@@ -34,7 +35,9 @@ const planners: readonly Planner[] = [
   brokenWatches,
   downs,
   restarts,
-  drifts
+  drifts,
+  rests,
+  silentWatches
 ]
 
 /** This many of the likeliest plans continue for one more step. For a small operator, that covers all plans. */
@@ -68,8 +71,8 @@ function withLastStep({ steps }: Outline, plan: Plan, isLikely: boolean): Plan {
   const next = steps.findIndex(({ name }) => name === plan.step) + (plan.skips ? 2 : 1)
   // What a new process has forgotten may be missed only when the objects are deleted.
   const last = plan.kind === 'restart' || plan.kind === 'upgrade' ? Math.max(next, steps.length - 2) : next
-  // After a kill the memory is as after a restart, which has plans of its own.
-  const goesOn = plan.kind !== 'kill' && (isLikely || ['restart', 'upgrade', 'break', 'gap'].includes(plan.kind))
+  // After a kill the memory is as after a restart, which has plans of its own. After a rest, the reference no longer applies.
+  const goesOn = plan.kind !== 'kill' && plan.kind !== 'rest' && (isLikely || ['restart', 'upgrade', 'break', 'gap'].includes(plan.kind))
   const step = goesOn ? steps[last] : undefined
   return step === undefined ? plan : { ...plan, lastStep: step.name }
 }

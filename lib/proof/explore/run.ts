@@ -22,6 +22,8 @@ export interface Run {
   readonly patienceMs: number
   /** The run was made to confirm an alarm, with as much patience as time allowed. */
   readonly isPatient?: true
+  /** The operator follows the cluster's clock, so idle time was skipped. Only `ms` is real time. */
+  readonly followsClock?: true
   /** The end of the operator's output. */
   readonly log: string
   /** The Secrets that were there before the run. Their values must stay out of reports too. */

@@ -4,7 +4,7 @@
 
 import * as fs from 'node:fs'
 import { shellWord } from '../../cluster/index.js'
-import { type Refusal, type Report, refusedReport, reportOf, reportText } from '../../proof/explore/index.js'
+import { type Refusal, type Report, realTimeNotices, refusedReport, reportOf, reportText } from '../../proof/explore/index.js'
 import { savedText } from '../../runtime/std/index.js'
 import type { CheckOptions } from '../check.js'
 import type { KubernetesObject } from '../client.js'
@@ -20,7 +20,7 @@ import { type ExploreStep, readWorkload, type Workload } from './steps.js'
 
 /** See docs/reference/explore.md for details on each option. */
 export interface ExploreOptions
-  extends Pick<RunOptions, 'crds' | 'rbac' | 'webhooks' | 'namespace' | 'env' | 'isolate' | 'inCluster'>,
+  extends Pick<RunOptions, 'crds' | 'rbac' | 'webhooks' | 'namespace' | 'env' | 'isolate' | 'inCluster' | 'clock'>,
     Pick<CheckOptions, 'always' | 'eventually'> {
   /** The command that starts the operator, in the form that `cluster.run` takes. */
   readonly command: readonly string[]
@@ -44,6 +44,8 @@ export interface ExploreOptions
   readonly fields?: boolean
   readonly forMs?: number
   readonly patienceMs?: number
+  /** How much time passes at rest, for an operator that follows the cluster's clock. Default: a day. */
+  readonly restMs?: number
   readonly jobs?: number
   /** Stops the exploration early. The report contains what was found so far. */
   readonly signal?: AbortSignal
@@ -64,7 +66,7 @@ export interface CommandLine {
 const acceptBytesMax = 1 << 20
 const optionNames = [
   ...['command', 'steps', 'crds', 'rbac', 'webhooks', 'namespace', 'env', 'isolate', 'setup', 'cluster', 'always', 'eventually', 'ignore'],
-  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster', 'cache', 'fields']
+  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster', 'cache', 'fields', 'clock', 'restMs']
 ]
 
 export async function explore(options: ExploreOptions): Promise<ExploreReport> {
@@ -88,7 +90,7 @@ export function refusalOf(error: unknown): Refusal {
 }
 
 async function explored(options: ExploreOptions, { replay, ...told }: CommandLine): Promise<Report> {
-  const { steps: given, crds, rbac, webhooks, namespace, env, isolate, inCluster, setup, accept, out, ...rest } = options
+  const { steps: given, crds, rbac, webhooks, namespace, env, isolate, inCluster, clock, setup, accept, out, ...rest } = options
   const workload = readWorkload(given)
   const accepted = accept === undefined ? [] : readAccepted(accept)
   const named = {
@@ -98,7 +100,8 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
     namespace,
     env,
     isolate,
-    inCluster
+    inCluster,
+    clock
   }
   const program: RunOptions = Object.fromEntries(Object.entries(named).filter(([, value]) => value !== undefined))
   // Report bad input before a cluster starts.
@@ -117,7 +120,7 @@ async function explored(options: ExploreOptions, { replay, ...told }: CommandLin
       await cluster.client.apply(workload.namespaces.map(name => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })))
     }
   })
-  const notices = [...exploration.notices]
+  const notices = [...exploration.notices, ...realTimeNotices(exploration.reference?.runs ?? [], clock)]
   return reportOf(
     { ...exploration, notices },
     {
@@ -147,6 +150,7 @@ function cacheOf(options: ExploreOptions, workload: Workload, program: RunOption
     signal: _signal,
     upgradeFrom: _old,
     fields: _fields,
+    restMs: _rest,
     ...rest
   } = options
   if (cache === undefined) return undefined
@@ -184,6 +188,7 @@ function refuseMalformed(options: ExploreOptions): void {
     [options.fields !== true || options.upgradeFrom === undefined, 'fields and an upgrade cannot be explored in one run: pass one of them'],
     [all(env, 'string'), 'env must be an object of strings'],
     [isLength(options.forMs) && isLength(options.patienceMs), 'forMs and patienceMs must be numbers above 0'],
+    [isLength(options.restMs), 'restMs must be a number above 0'],
     [Number.isInteger(jobs) && jobs >= 1 && jobs <= jobsMax, `jobs must be a whole number from 1 to ${jobsMax}`]
   ] as const
   const [, broken] = demands.find(([holds]) => !holds) ?? []

@@ -9,6 +9,7 @@ import { conflict, failRead, loseLate } from './request-faults.js'
 import { foreground, type Runner } from './runner.js'
 import { deleteIfThere } from './script.js'
 import { waitUntilIdle } from './step-waits.js'
+import { rest, silent } from './time-faults.js'
 import { upgrade } from './upgrade.js'
 import { waitUntilQuiet } from './wait.js'
 
@@ -29,7 +30,9 @@ export const faults: Readonly<Record<PlanKind, RunFault>> = {
   leader,
   drift,
   restart,
-  upgrade
+  upgrade,
+  rest,
+  silent
 }
 
 /** Leases last 15 s by default, and 137 s on OpenShift. */

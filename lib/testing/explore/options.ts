@@ -30,6 +30,8 @@ export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually
   readonly fields?: boolean
   /** How long an idle operator gets to fix a difference before it becomes a finding. */
   readonly patienceMs?: number
+  /** How much time a `rest` plan lets pass. */
+  readonly restMs?: number
   /** Learns and lists the plans, but runs none of them. */
   readonly isListOnly?: boolean
   readonly cache?: ReferenceCache | undefined

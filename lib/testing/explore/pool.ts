@@ -2,6 +2,7 @@
 //
 // A run that fails because of kabuki is repeated on a new cluster, and fewer run in parallel if the machine is overloaded.
 
+import { availableParallelism } from 'node:os'
 import { Rights, type RightsReport } from '../../proof/explore/index.js'
 import { ExploreError } from './explore-error.js'
 import type { SearchOptions } from './options.js'
@@ -22,6 +23,8 @@ interface Job {
 
 const failuresMax = 4
 const longWaitMs = 10_000
+/** A run that skips its waits mostly computes, and each further cluster costs a start and a warm-up. */
+const clockJobsPerCore = 2
 
 export class Pool {
   size: number
@@ -133,6 +136,10 @@ export class Pool {
       this.#patient -= patient
     })
     this.#hasRun = true
+    if (result.run.followsClock && this.#options.jobs === undefined) {
+      this.size = Math.min(this.size, clockJobsPerCore * availableParallelism())
+      this.spare = 0
+    }
     this.#roles = worker.operator.roles
     if (this.#roles !== undefined) this.#rights.add(result.asked, result.run.fired && result.run.plan?.id)
     return result

@@ -50,6 +50,8 @@ export class Recorder {
   readonly changes: Change[] = []
   /** The Secrets that existed before the run. */
   readonly secrets: readonly ApiObject[]
+  /** The idle time that the run has skipped. */
+  skippedMs = 0
   readonly #cluster: RunningCluster
   readonly #group: string
   readonly #stored: Map<string, KubernetesObject | undefined>
@@ -65,6 +67,11 @@ export class Recorder {
     this.secrets = baseline.flatMap(({ object }) => (object?.kind === 'Secret' ? [object] : []))
     this.past = new Past(always)
     this.past.begin(baseline, since)
+  }
+
+  /** The time that waits are measured in. */
+  get nowMs(): number {
+    return performance.now() + this.skippedMs
   }
 
   get revision(): number {

@@ -69,7 +69,7 @@ export class RunRecord {
 
   get phase(): Phase {
     const { from, beganMs, isAtRest, silenceMs } = this.open
-    return { ...this.#recorder.since(from), isAtRest, silenceMs, ms: performance.now() - beganMs }
+    return { ...this.#recorder.since(from), isAtRest, silenceMs, ms: this.#recorder.nowMs - beganMs }
   }
 
   /** The steps that have ended, followed by the current one. */
@@ -137,6 +137,6 @@ export class RunRecord {
   }
 
   #opened(): RunRecord['open'] {
-    return { from: this.#recorder.position, beganMs: performance.now(), isAtRest: true, silenceMs: 0 }
+    return { from: this.#recorder.position, beganMs: this.#recorder.nowMs, isAtRest: true, silenceMs: 0 }
   }
 }

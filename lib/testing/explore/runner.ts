@@ -1,6 +1,5 @@
 // Drives one run on one cluster, step by step. The faults in faults.ts call these methods to control their step.
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { type RecordedStep, type Run, resourceOf, stateText } from '../../proof/explore/index.js'
 import { openRequests } from '../history.js'
 import type { RuleHandle } from '../rule-handle.js'
@@ -9,9 +8,10 @@ import type { RunningCluster } from '../start-cluster.js'
 import type { SearchOptions } from './options.js'
 import { isOwnFailure } from './overload.js'
 import type { Recorder } from './recorder.js'
+import { RunClock } from './run-clock.js'
 import { hasActed, RunRecord, type RunSpec } from './run-record.js'
 import { closingSteps, perform, type RunStep, userSteps } from './script.js'
-import { startMsMin, waitAfterRestart, waitForLateWrites, waitForStepEnd } from './step-waits.js'
+import { startMsMin, waitAfterRestart, waitForLateWrites, waitForNextSecond, waitForStepEnd } from './step-waits.js'
 import { Supervision } from './supervision.js'
 import type { RunState } from './wait.js'
 
@@ -38,6 +38,7 @@ export class Runner implements RunState {
   readonly spec: RunSpec
   readonly operator: Supervision
   readonly record: RunRecord
+  readonly clock: RunClock
   /** The store's revision before each step. */
   readonly revisions = new Map<string, number>()
   lateWrites = 0
@@ -58,6 +59,7 @@ export class Runner implements RunState {
     const always = watched.filter(resource => others.every(other => other.includes(resource)))
     this.operator = new Supervision(environment.operator, recorder, always, (what, text) => this.record.mark(what, text))
     this.record = new RunRecord(spec, environment.options, recorder, this.operator.exits)
+    this.clock = new RunClock(this.cluster, recorder, this.operator)
     this.#script = [
       { name: 'start', role: 'start', apply: () => this.operator.start() },
       ...userSteps((spec.route ?? environment.options).steps)
@@ -77,7 +79,7 @@ export class Runner implements RunState {
   }
 
   get run(): Run {
-    return { ...this.record.toRun(), log: this.operator.log.slice(-logCharactersMax) }
+    return { ...this.record.toRun(), ...(this.clock.isFollowed && { followsClock: true }), log: this.operator.log.slice(-logCharactersMax) }
   }
 
   /** Starts to apply the next step, without waiting for it. */
@@ -86,7 +88,7 @@ export class Runner implements RunState {
     const name = this.next as string
     const step = this.#script[record.steps.length] as RunStep
     // Operators compare timestamps, which have whole seconds. In the reference, no two steps fall into the same second.
-    if (step.role === 'user' && record.step.role === 'user') await sleep(1_000 - (Date.now() % 1_000), undefined, { signal: this.signal })
+    if (step.role === 'user' && record.step.role === 'user') await waitForNextSecond(this)
     record.step = step
     record.refusal = undefined
     this.revisions.set(name, this.recorder.revision)

@@ -114,7 +114,7 @@ export class Search implements TrialRunner {
     const { patienceMs, deadlineMs } = this.#setting
     const leftMs = deadlineMs - performance.now() - run.ms - marginMs
     const allowedMs = patienceFor(run, { patienceMs, shortPatienceMs: this.shortPatienceMs, leftMs, hasHealedLate: this.#healsMs.size > 0 })
-    this.#confirmedByMs = Math.max(this.#confirmedByMs, performance.now() + allowedMs + run.ms)
+    this.#confirmedByMs = Math.max(this.#confirmedByMs, performance.now() + (run.followsClock ? 0 : allowedMs) + run.ms)
     return allowedMs
   }
 

@@ -1,12 +1,12 @@
 // Decides how long a run waits. A step passes as soon as the cluster is idle and matches the reference, so only a difference costs time.
 
-import { hasActed, type RunRecord, type RunSpec } from './run-record.js'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { hasActed, type RunSpec } from './run-record.js'
 import type { Supervision } from './supervision.js'
 import { type RunState, type Wait, waitUntilQuiet } from './wait.js'
 
 interface ActiveRun extends RunState {
   readonly spec: RunSpec
-  readonly record: RunRecord
   readonly operator: Supervision
 }
 
@@ -46,6 +46,11 @@ export async function waitForStepEnd(run: ActiveRun, isLast: boolean): Promise<b
   })
   operator.stopExpecting()
   return record.open.isAtRest && (reference === undefined ? !hasFailed() : isRight())
+}
+
+export async function waitForNextSecond({ clock, signal }: ActiveRun): Promise<void> {
+  const leftMs = clock.isFollowed ? 1_000 - (await clock.skip(1_000, { stepMsMax: 1_000 })).skippedMs : 1_000 - (Date.now() % 1_000)
+  if (leftMs > 0) await sleep(leftMs, undefined, { signal })
 }
 
 export async function waitAfterRestart(run: ActiveRun, wasWrong: boolean, isRight: () => boolean): Promise<void> {

@@ -45,6 +45,11 @@ export class Supervision {
     this.#leader = program
   }
 
+  /** The users of the processes that are running, or whose exit has not been handled yet. */
+  get expectedUsers(): string[] {
+    return [...this.#programs].flatMap(([{ user, pid, exits }, seen]) => (pid !== undefined || exits.length > seen ? [user] : []))
+  }
+
   get log(): string {
     const programs = [...this.#programs.keys()]
     return programs.map(({ user, log }) => (programs.length === 1 ? log : `--- ${user}\n${log}`)).join('')
@@ -57,9 +62,9 @@ export class Supervision {
     if (awaited.openedMs === undefined) {
       const open = this.#recorder.resources(({ verb }) => verb === 'watch', awaited.from)
       if (this.#recorder.asked.length === awaited.from || !awaited.resources.every(one => open.includes(one))) return false
-      awaited.openedMs = performance.now()
+      awaited.openedMs = this.#recorder.nowMs
     }
-    return performance.now() - awaited.openedMs >= awaited.graceMs
+    return this.#recorder.nowMs - awaited.openedMs >= awaited.graceMs
   }
 
   /** The given program becomes the leader, and the previous one is no longer restarted. */

@@ -1,16 +1,20 @@
 // Waits until the operator is done, has been idle long enough, or shows that it will never settle.
 //
 // Idle time counts only from a moment when the cluster was settled, so an operator starved of CPU is not mistaken for a finished one.
-// Writes that only refresh a timestamp do not count as activity.
+// Writes that only refresh a timestamp do not count as activity. If the operator follows the cluster's clock, idle time is skipped.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isBackground, type RecordedStep } from '../../proof/explore/index.js'
+import { firstMs, isBackground, type RecordedStep } from '../../proof/explore/index.js'
 import type { RunningCluster } from '../start-cluster.js'
 import type { Position, Recorder } from './recorder.js'
+import type { RunClock } from './run-clock.js'
+import type { RunRecord } from './run-record.js'
 
 export interface RunState {
   readonly cluster: RunningCluster
   readonly recorder: Recorder
+  readonly record: RunRecord
+  readonly clock: RunClock
   readonly signal: AbortSignal
   /** Returns the state as text, with random values masked. */
   stateText(): string
@@ -38,26 +42,28 @@ const settleQuietMs = 100
 const settleTimeoutMs = 1_000
 const lookMsMin = 100
 const lookMsMax = 500
+const skipMsMin = 500
 const idleRequestsMin = 50
 const updatesUnreadMax = 2
 /** Shorter idle periods are just gaps in normal work. */
 const silenceMsMin = 500
 
 export async function waitUntilQuiet(state: RunState, wait: Wait): Promise<Waited> {
-  const { recorder, signal } = state
-  const beganMs = performance.now()
+  const { recorder } = state
+  const beganMs = recorder.nowMs
+  const pause = pauser(state, wait, beganMs)
   const movement = new Movement(state, wait.countsRequests === true)
   const silences: number[] = []
   let quietSinceMs: number | undefined
   // While nothing is asked or changed the cluster stays settled. That is checked again only before the wait ends.
   for (let isKnownQuiet = false; ; ) {
-    const lookedMs = performance.now()
+    const lookedMs = recorder.nowMs
     const isChecked: boolean = !isKnownQuiet
     const isSettled: boolean = isKnownQuiet || (await settled(state))
     const before = recorder.position
     await recorder.pull()
     const hasReacted = await state.react()
-    const nowMs = performance.now()
+    const nowMs = recorder.nowMs
     if (movement.look(nowMs) || hasReacted) {
       if (quietSinceMs !== undefined && !hasReacted && lookedMs - quietSinceMs >= silenceMsMin) silences.push(nowMs - quietSinceMs)
       quietSinceMs = undefined
@@ -68,9 +74,22 @@ export async function waitUntilQuiet(state: RunState, wait: Wait): Promise<Waite
       const isOver = wait.isOver(nowMs - quietSinceMs, silences)
       if (isOver && isChecked) return { isAtRest: true, silences }
       if (isOver) isKnownQuiet = false
-      else await sleep(Math.min(lookMsMax, lookMsMin + (nowMs - quietSinceMs) / 4), undefined, { signal })
+      else await pause(nowMs - quietSinceMs, silences)
     }
     if (nowMs - beganMs >= wait.limitMs || wait.isCutShort?.() || movement.isEndless(wait.usual)) return { isAtRest: false, silences }
+  }
+}
+
+/** Returns a function that lets time pass until the next poll. A step that is being applied runs in this process, in real time. */
+function pauser({ clock, record, recorder, signal }: RunState, wait: Wait, beganMs: number) {
+  let steps = 0
+  return async (quietMs: number, silences: readonly number[]): Promise<void> => {
+    if (record.isApplying || !(await clock.check())) return sleep(Math.min(lookMsMax, lookMsMin + quietMs / 4), undefined, { signal })
+    const mostMs = Math.min(skipMsMin + 2 * quietMs, beganMs + wait.limitMs - recorder.nowMs)
+    const neededMs = firstMs(ms => wait.isOver(quietMs + ms, silences), mostMs)
+    const reply = await clock.skip(neededMs, { steps, stepMsMax: neededMs, untilRequest: true })
+    steps = reply.steps
+    await sleep(reply.skippedMs > 0 ? 0 : lookMsMin / 4, undefined, { signal })
   }
 }
 
@@ -89,7 +108,7 @@ class Movement {
   /** Undefined if the state text has not been needed since the last activity. */
   #text: string | undefined
   #askedAtMove: number
-  #movedMs = performance.now()
+  #movedMs: number
   #busyMs = 0
   #writes = 0
   #updates = 0
@@ -98,6 +117,7 @@ class Movement {
   constructor(state: RunState, countsRequests: boolean) {
     this.#countsRequests = countsRequests
     this.#state = state
+    this.#movedMs = state.recorder.nowMs
     this.#seen = state.recorder.position
     this.#askedAtMove = this.#seen.asked
   }

@@ -52,7 +52,7 @@ export class Worker implements RunEnvironment {
     try {
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}]) // Real containers have the commands.
       await makeObliging(cluster, options.cluster?.nodes === undefined)
-      const operator = await cluster.run(options.command, { ...options.program, start: false })
+      const operator = await cluster.run(options.command, { ...options.program, ...clockOf(options), start: false })
       await options.setup?.(cluster)
       await cluster.settled()
       await cluster.remember()
@@ -92,6 +92,13 @@ export class Worker implements RunEnvironment {
   stop(): Promise<void> {
     return this.cluster.stop()
   }
+}
+
+/** Real containers keep real time, so skipping time would use up their probes and grace periods. */
+function clockOf({ cluster, program }: SearchOptions): { readonly clock?: false } {
+  if (cluster?.runtime !== 'runc') return {}
+  if (program?.clock) throw new Error("real containers cannot follow the cluster's clock: omit --clock or --runtime runc")
+  return { clock: false }
 }
 
 /** Samples are written for real clusters, so their volumes must be expandable and their pods must fit. */

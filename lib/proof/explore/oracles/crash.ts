@@ -3,7 +3,7 @@
 import { idOf, type Oracle, type Symptom } from '../oracle.js'
 import type { Reading } from '../reading.js'
 import type { Reference } from '../reference.js'
-import type { RecordedStep, Run } from '../run.js'
+import type { OperatorExit, RecordedStep, Run } from '../run.js'
 
 const lineLengthMax = 200
 const idLengthMax = 60
@@ -29,7 +29,9 @@ export function crashIn(reference: Reference, { run, names }: Reading, step: Rec
     const id = idOf('crash', cause.toLowerCase().slice(0, idLengthMax))
     return [{ oracle: 'crash', id, rank: 'process', title, line: line ?? title, mayHeal: false }]
   }
-  const exits = run.exits.filter(({ user }) => user !== run.deposed?.user)
+  // Over HTTP/2 a leader renews its Lease on the connection that went silent, so it is right to exit.
+  const isCutOff = (exit: OperatorExit): boolean => run.plan?.kind === 'silent' && exit.step === run.fired?.step && !panic.test(exit.output)
+  const exits = run.exits.filter(exit => exit.user !== run.deposed?.user && !isCutOff(exit))
   const exit = exits.find(one => one.step === step.name)
   if (exit !== undefined)
     return symptom(
