@@ -29,6 +29,7 @@ export const parts: readonly Part[] = [
   { name: 'full-store', files: /^e2e\/full-store/, lanes: 1 },
   { name: 'dashboard', files: /^(page\/|e2e\/page|docs\/lessons)/, lanes: 2 },
   { name: 'clients', files: /^e2e\/(examples|envtest)/, lanes: 2 },
+  { name: 'clock', files: /^e2e\/clock/, lanes: 1 },
   { name: 'package', files: /^(docs\/|system\/|e2e\/package)/, lanes: 2 },
   { name: 'other', files: /^/, lanes: 3 }
 ]

@@ -34,7 +34,7 @@ const chosen = matching.filter((_, at) => at % shares === share - 1)
 
 const passedCounts: number[] = []
 const tests = chosen.map(operator => {
-  const { language, finding } = operator
+  const { language, finding, clock } = operator
   const plans = [process.env.PLANS ?? operator.plans]
   const run = (isMended: boolean) =>
     explore({
@@ -45,6 +45,7 @@ const tests = chosen.map(operator => {
       patienceMs,
       jobs: 3,
       fields: operator.plans.startsWith('field:'),
+      ...(clock && { clock }),
       ...oldVersionOf(operator, isMended)
     })
 

@@ -4,6 +4,7 @@
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { goClockFlag } from '../../lib/testing/index.js'
 
 export type Language = 'typescript' | 'go' | 'python'
 
@@ -16,6 +17,8 @@ export interface Planted {
   readonly plans: string
   /** The prefix of the ID of the finding that reports its bug. */
   readonly finding: string
+  /** It follows the cluster's clock. */
+  readonly clock?: true
 }
 
 export const planted: readonly Planted[] = [
@@ -49,7 +52,10 @@ export const planted: readonly Planted[] = [
   { name: 'half-status', language: 'python', steps: 'shrink', plans: 'kill:*', finding: 'differs:database' },
   { name: 'late-phase', language: 'python', steps: 'shrink', plans: 'kill:*', finding: 'extra:persistentvolumeclaim' },
   { name: 'stale-switch', language: 'python', steps: 'tls', plans: 'old-list:*', finding: 'deleted:secret' },
-  { name: 'unseen-termination', language: 'python', steps: 'shrink-and-grow', plans: 'gap:*', finding: 'extra:persistentvolumeclaim' }
+  { name: 'unseen-termination', language: 'python', steps: 'shrink-and-grow', plans: 'gap:*', finding: 'extra:persistentvolumeclaim' },
+  { name: 'endless-watch', language: 'typescript', steps: 'one', plans: 'silent:*', finding: 'no-watch-timeout', clock: true },
+  { name: 'eager-refresh', language: 'typescript', steps: 'one', plans: 'rest:*', finding: 'loop:secret', clock: true },
+  { name: 'early-renewal', language: 'go', steps: 'one', plans: 'rest:*', finding: 'lost-at-rest:pod', clock: true }
 ]
 
 const built = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
@@ -65,11 +71,12 @@ export function whyMissing(language: Language): string | false {
   return false
 }
 
-const programs: Record<Language, () => string[]> = {
+const programs: Record<Language, (hasClock: boolean) => string[]> = {
   typescript: () => [process.execPath, built('typescript/main.js')],
-  go() {
-    execFileSync('go', ['build', '-buildvcs=false', '-o', built('go/planted'), '.'], { cwd: source('go') })
-    return [built('go/planted')]
+  go(hasClock) {
+    const program = built(hasClock ? 'go/planted-with-clock' : 'go/planted')
+    execFileSync('go', ['build', '-buildvcs=false', ...(hasClock ? [goClockFlag()] : []), '-o', program, '.'], { cwd: source('go') })
+    return [program]
   },
   // The interpreter itself: what the PATH has may be a version manager's script, which is slow and needs its home.
   python() {
@@ -77,14 +84,15 @@ const programs: Record<Language, () => string[]> = {
     return [python, '-S', '-X', `pycache_prefix=${built('python')}`, source('python/main.py')]
   }
 }
-const prepared: Partial<Record<Language, string[]>> = {}
+const prepared: Record<string, string[]> = {}
 
 /** The option of `explore` that names the old version, for an operator that has one. */
 export const oldVersionOf = (operator: Planted, isMended: boolean) =>
   operator.plans.startsWith('upgrade:') ? { upgradeFrom: [...commandOf(operator, { isMended }), '--old'] } : {}
 
 /** The first call for Go builds the program, which may download client-go. */
-export function commandOf({ name, language }: Planted, { isMended = false } = {}): string[] {
-  prepared[language] ??= programs[language]()
-  return [...prepared[language], name, ...(isMended ? ['--mended'] : [])]
+export function commandOf({ name, language, clock }: Planted, { isMended = false } = {}): string[] {
+  const key = `${language} ${clock}`
+  prepared[key] ??= programs[language](clock === true)
+  return [...prepared[key], name, ...(isMended ? ['--mended'] : [])]
 }

@@ -97,11 +97,11 @@ export async function ask<T = Stored>(method: string, path: string, body?: objec
   return JSON.parse(await text(await send(method, path, body, type)))
 }
 
-/** Returns when the server ends the watch, and throws when it breaks or has expired. */
-export async function* watch(resource: Resource, version: string): AsyncGenerator<{ type: string; object: Stored }> {
+/** Returns when the server ends the watch or `signal` aborts, and throws when it breaks or has expired. */
+export async function* watch(resource: Resource, version: string, signal?: AbortSignal): AsyncGenerator<{ type: string; object: Stored }> {
   const response = await send('GET', `${pathOf(resource)}?watch=true&resourceVersion=${version}`)
   try {
-    for await (const line of createInterface({ input: response })) {
+    for await (const line of createInterface({ input: response, signal })) {
       const event = JSON.parse(line)
       if (event.type === 'ERROR') throw new ApiError(event.object)
       yield event

@@ -19,6 +19,8 @@ export interface Pattern {
   start?(): Promise<void>
   /** Whether to list again after a watch has failed. The default is yes. */
   listsAgain?(error: unknown): boolean
+  /** By default, a watch is opened again after ten minutes. */
+  readonly hasEndlessWatches?: boolean
 }
 
 export interface Child {
@@ -31,6 +33,8 @@ export const isMended = process.argv.includes('--mended')
 
 const retryMinMs = 20
 const retryMaxMs = 1_000
+const watchMs = 600_000
+const requeues = new Map<string, NodeJS.Timeout>()
 const caches = new Map<Resource, Map<string, Stored>>()
 const waiting = new Set<string>()
 const failures = new Map<string, number>()
@@ -68,6 +72,13 @@ function enqueue(key: string): void {
   wake()
 }
 
+/** As `RequeueAfter` in controller-runtime. */
+export function requeue(database: Database, afterMs: number): void {
+  const key = keyOf(database)
+  clearTimeout(requeues.get(key))
+  requeues.set(key, setTimeout(enqueue, afterMs, key))
+}
+
 async function inform(pattern: Pattern, resource: Resource, listed: () => void): Promise<void> {
   const changed = (object: Stored): void => {
     if (resource === 'databases') enqueue(keyOf(object))
@@ -82,7 +93,11 @@ async function inform(pattern: Pattern, resource: Resource, listed: () => void):
       caches.set(resource, cache)
       listed()
       for (let version = metadata.resourceVersion; ; await sleep(retryMinMs))
-        for await (const { type, object } of watch(resource, version)) {
+        for await (const { type, object } of watch(
+          resource,
+          version,
+          pattern.hasEndlessWatches ? undefined : AbortSignal.timeout(watchMs)
+        )) {
           version = object.metadata.resourceVersion
           if (type === 'DELETED') cache.delete(keyOf(object))
           else cache.set(keyOf(object), object)

@@ -1,0 +1,31 @@
+// A program with the timers that operators have. clock.test.ts has the same one in JavaScript.
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"time"
+)
+
+func main() {
+	began := time.Now()
+	say := func(what string) { fmt.Println(what, int(time.Since(began).Minutes())) }
+	fmt.Println("year", began.Year())
+	if len(os.Args) == 1 {
+		time.Sleep(10 * time.Millisecond)
+		say("slept")
+		return
+	}
+	time.Sleep(time.Hour)
+	sum := 0
+	for at := range 500_000_000 {
+		sum += at % 7
+	}
+	say(fmt.Sprint("computed ", sum > 0))
+	_, err := (&http.Client{Timeout: 30 * time.Second}).Get(os.Args[1])
+	say(fmt.Sprint("fetched ", err == nil))
+	for range time.Tick(10 * time.Hour) {
+		say("tick")
+	}
+}

@@ -1,0 +1,19 @@
+// Eager refresh: a token should be replaced after ten hours. The check compares milliseconds with seconds, so every resync replaces it.
+
+import { randomBytes } from 'node:crypto'
+import { cached, ensure, isMended, type Pattern, requeue } from '../operator.js'
+
+const refreshSeconds = 36_000
+const resyncMs = 300_000
+
+export const pattern: Pattern = {
+  owns: ['secrets'],
+  async reconcile(database) {
+    requeue(database, resyncMs)
+    const name = `${database.metadata.name}-token`
+    const ageMs = Date.now() - Date.parse(cached(database, 'secrets', name)?.metadata.annotations?.issued ?? '')
+    if ((isMended ? ageMs / 1_000 : ageMs) < refreshSeconds) return
+    const metadata = { name, annotations: { issued: new Date().toISOString() } }
+    await ensure(database, 'secrets', { metadata, data: { token: randomBytes(24).toString('base64') } })
+  }
+}

@@ -1,0 +1,13 @@
+// Endless watch: it waits for the server to end each watch. If the connection is dropped on the way, it never hears of a change again.
+
+import { ensure, isMended, type Pattern, setStatus } from '../operator.js'
+
+export const pattern: Pattern = {
+  owns: ['configmaps'],
+  hasEndlessWatches: !isMended,
+  async reconcile(database) {
+    const { name, generation } = database.metadata
+    await ensure(database, 'configmaps', { metadata: { name }, data: { config: database.spec.config } })
+    await setStatus(database, { observedGeneration: generation })
+  }
+}
