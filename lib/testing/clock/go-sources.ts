@@ -330,7 +330,9 @@ import (
 //go:linkname kabukiOffsets runtime.kabukiOffsets
 func kabukiOffsets() (skipped, ahead int64)
 
-// kabukiPostponed keeps the -timeout of go test in real time.
+// kabukiPostponed keeps the -timeout of go test in real time. m.timer was set long before, but the race detector cannot know that.
+//
+//go:norace
 func kabukiPostponed(m *M, deadline time.Time) bool {
 	skipped, _ := kabukiOffsets()
 	left := time.Until(deadline) + time.Duration(skipped)
