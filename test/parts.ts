@@ -18,6 +18,7 @@ export const parts: readonly Part[] = [
   { name: 'seeds', files: /^(proof\/search|runtime\/sim|store\/raft)\//, lanes: 2 },
   { name: 'zoo', files: /^zoo\//, lanes: 1 },
   { name: 'planted', files: /^e2e\/planted\.test/, lanes: 1, shares: 4 },
+  { name: 'explore-command', files: /^e2e\/explore-command/, lanes: 1 },
   { name: 'explore', files: /^(e2e|docs)\/explore/, lanes: 1 },
   { name: 'fault-table', files: /^e2e\/fault-table/, lanes: 1 },
   { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|pod-traffic))/, lanes: 3 },
