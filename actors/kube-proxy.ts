@@ -72,7 +72,7 @@ export interface KubeProxyArgs extends NodeView {
   readonly fabric: Ref<FabricProtocol>
   /** Its node's address. */
   readonly address: string
-  /** How it chooses. Default: `userspace`. */
+  /** How it chooses. Default: `iptables`. */
   readonly mode?: ProxyMode
   /** Present if pods are real. Their connections then follow rules that this actor writes to the kernel. */
   readonly podRange?: string
@@ -106,7 +106,7 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState> 
   init(ctx, args) {
     const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-proxy' })
     const byService = (slice: EndpointSlice): readonly string[] => serviceOf(slice)
-    const { node, address, podRange, mode = 'userspace' } = args
+    const { node, address, podRange, mode = 'iptables' } = args
     const serviceRules = new Map<string, readonly Rule[]>()
     const state: KubeProxyState = {
       args,
@@ -167,7 +167,7 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState> 
         const why = isWanted({ name: '', service }) ? withoutRules(object) : undefined
         return why === undefined ? [] : [{ service, why }]
       })
-      return { node: args.node, mode: args.mode ?? 'userspace', rules: found, decisions: latest, others }
+      return { node: args.node, mode: args.mode ?? 'iptables', rules: found, decisions: latest, others }
     },
     *callService(ctx, { args, services, byService }, call) {
       const key = `${call.namespace}/${call.name}`
@@ -213,7 +213,7 @@ function* ownStatus(
   const node =
     path === '/healthz' && port === 'healthz' ? yield* client.get(resources.nodes, { name: args.node }, { timeoutMs: nodeMs }) : undefined
   return statusAnswer(port, path, {
-    mode: args.mode ?? 'userspace',
+    mode: args.mode ?? 'iptables',
     nowMs: ctx.clusterMs,
     isEligible: node === undefined || !node.ok || isEligible(node.value),
     serviceChanges: changes.services,

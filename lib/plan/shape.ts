@@ -116,7 +116,7 @@ export const defaultShape: ClusterShape = {
   etcdInsecure: false,
   listedTokens: [],
   admissionPlugins: [],
-  proxyMode: 'userspace',
+  proxyMode: 'iptables',
   disabledAdmissionPlugins: [],
   settings: {},
   featureGates: {},

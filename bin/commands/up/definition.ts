@@ -113,9 +113,7 @@ function components(up: Command): void {
       'memory budget for each thread; a small budget lowers the store’s quota; default: enough for a full store',
       count(2 ** 29, 2 ** 43)
     )
-    .addOption(
-      new Option('--proxy-mode <mode>', 'how kube-proxy chooses an endpoint').choices(Object.keys(proxyModes)).default('userspace')
-    )
+    .addOption(new Option('--proxy-mode <mode>', 'how kube-proxy chooses an endpoint').choices(Object.keys(proxyModes)).default('iptables'))
     .option(
       '--service-cluster-ip-range <range>',
       'the address range for Services: IPv4, IPv6 or both; default: loopback addresses',

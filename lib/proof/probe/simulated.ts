@@ -1,14 +1,15 @@
 // Decides whether a call to a Service would succeed in a simulated cluster, whose containers serve nothing. It succeeds if an endpoint that
-// kube-proxy would choose has running containers on a running node that the caller can reach. As in the default proxy mode, dead endpoints
-// are skipped. Nothing is sent, so a probe does not change the run.
+// kube-proxy would choose has running containers on a running node that the caller can reach.
+// Nothing is sent, so a probe does not change the run.
 
 import type { EndpointSlice, Pod, Service } from '../../kubernetes/kinds/index.js'
-import { probedRule, rulesOf, serviceNameLabel, withoutRules } from '../../kubernetes/proxy/index.js'
+import { type Balancer, probedRule, rulesOf, serviceNameLabel, withoutRules } from '../../kubernetes/proxy/index.js'
 import { callersOf, type Probe, type ProbeAnswer } from './probe.js'
 
 export interface SimulatedSight {
   /** The objects as they were last stored, by the beginning of their keys: `pods/default/`. */
   objects(prefix: string): readonly unknown[]
+  readonly balancer: Balancer
   readonly nodes: readonly string[]
   /** Whether that machine is up and not paused. */
   runs(node: string): boolean
@@ -29,7 +30,7 @@ export function simulatedAnswer({ namespace, name, port }: Probe, sight: Simulat
   if (service === undefined) return unanswered('there is no such Service')
   const rule = probedRule(rulesOf(service, slices, { node: caller, nodeAddresses: [] }), port, withoutRules(service))
   if (typeof rule === 'string') return unanswered(rule)
-  const addresses = new Set(rule.endpointsInside.map(({ address }) => address))
+  const addresses = new Set(sight.balancer.choose(rule, caller, true, 0).endpoints.map(({ address }) => address))
   const serving = (objects(`pods/${namespace}/`) as readonly Pod[]).filter(
     ({ spec, status }) =>
       addresses.has(status?.podIP ?? '') &&

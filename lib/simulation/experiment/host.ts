@@ -8,6 +8,7 @@ import { type ApiClient, failed, ok, type Result, statusError, type WatchEvent, 
 import { defaultVersion, resourceOf } from '../../kubernetes/gates/index.js'
 import { healthOf } from '../../kubernetes/health/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
+import { Balancer } from '../../kubernetes/proxy/index.js'
 import { ObjectTeller } from '../../page/chronicle/index.js'
 import { defaultShape, plan, simulatedGround } from '../../plan/index.js'
 import {
@@ -22,6 +23,7 @@ import {
 } from '../../proof/experiment/index.js'
 import { type Probe, type ProbeAnswer, simulatedAnswer } from '../../proof/probe/index.js'
 import { type Flow, machineOf } from '../../runtime/actor/index.js'
+import { seededRandom } from '../../runtime/std/index.js'
 import type { TracedObject, TraceRecord } from '../../runtime/trace/index.js'
 
 export interface PlayOptions {
@@ -58,6 +60,7 @@ class SimulatedHost implements ExperimentHost {
   /** The machines that a fault has hit as a whole. Containers are simulated by their kubelet, but outlive a fault that hits it alone. */
   readonly #hit = new Set<string>()
   readonly #apiservers: number
+  readonly #balancer: Balancer
   #requests = 0
 
   constructor({ cluster: shape }: Experiment, { cast, seed, record }: PlayOptions) {
@@ -70,6 +73,7 @@ class SimulatedHost implements ExperimentHost {
       record?.(told)
     })
     this.cluster = new SimulatedCluster({ cast: { ...cast, machines }, seed, onlooker: { record: told => record?.(told), message } })
+    this.#balancer = new Balancer({ ...defaultShape, ...shape }.proxyMode, seededRandom(seed))
     this.#apiservers = shape?.apiservers ?? defaultShape.apiservers
     this.#nodes = machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet')).map(({ name }) => name)
     this.cluster.injector.listen(({ type, record: { targets } }) => {
@@ -136,7 +140,10 @@ class SimulatedHost implements ExperimentHost {
     const runs = (node: string): boolean =>
       !this.#hit.has(node) || this.cluster.parts().some(({ address, state }) => address === `${node}/kubelet` && state === 'running')
     const cuts = Object.keys(links).filter(way => links[way]?.cut === true)
-    return { done: true, value: simulatedAnswer(probe, { objects: prefix => this.#stored(prefix), nodes: this.#nodes, runs, cuts }) }
+    return {
+      done: true,
+      value: simulatedAnswer(probe, { objects: prefix => this.#stored(prefix), nodes: this.#nodes, runs, cuts, balancer: this.#balancer })
+    }
   }
 
   /** Begins at each apiserver in turn, as the balancer in front of them does on threads. */

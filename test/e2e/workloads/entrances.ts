@@ -84,7 +84,7 @@ export const entrances: Topic = {
     const nodes = (await kubectl('get', 'nodes', '-o', 'jsonpath={.items[*].status.addresses[0].address}')).split(' ')
     const healthOf = (node: string) => fetch(`http://${node}:${healthPort}`).then(({ status }) => status)
     const mode = await kubectl('exec', 'shop', '--', 'wget', '-qO-', `http://${home}:10249/proxyMode`)
-    t.equal(mode, 'userspace', 'kube-proxy answers at its own ports, too')
+    t.equal(mode, 'iptables', 'kube-proxy answers at its own ports, too')
     for (const node of nodes)
       await until(`${node} says whether it has the shop`, async () => (await healthOf(node)) === (node === home ? 200 : 503))
 

@@ -52,7 +52,7 @@ export const clusterNames: Topic = {
     t.match(log, `nameserver ${server}`)
     t.match(log, /<title>Welcome to nginx![^\n]*\n[1-9]\n/, 'by its name, and by an address that the host does not have')
 
-    t.match(await cluster.kabukiOk('route', `web.${namespace}:80`), new RegExp(`^${namespace}/web: round robin(.|\\n)*: its turn`))
+    t.match(await cluster.kabukiOk('route', `web.${namespace}:80`), new RegExp(`^${namespace}/web: a random endpoint(.|\\n)*: by chance`))
     const isRoot = process.getuid?.() === 0
     if (process.platform !== 'linux') return
     const resolver = new Resolver({ timeout: 2_000 })

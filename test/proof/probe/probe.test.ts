@@ -1,6 +1,7 @@
 // Tests the probe syntax, how calls add up to outages, and whether a simulated cluster would respond.
 
 import t from 'tap'
+import { Balancer } from '../../../lib/kubernetes/proxy/index.js'
 import { type Probe, ProbeTally, probeLines, readProbe, simulatedAnswer } from '../../../lib/proof/probe/index.js'
 
 t.test('how a probe is written', async t => {
@@ -56,6 +57,7 @@ t.test('a simulated cluster answers if an endpoint runs and is reached', async t
     }
     const sight = {
       objects: (prefix: string) => objects[prefix] ?? [],
+      balancer: new Balancer('iptables', () => 0),
       nodes: ['a', 'b', 'c'],
       runs: (node: string) => !down.includes(node),
       cuts
