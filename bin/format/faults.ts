@@ -1,6 +1,14 @@
 // Formats the output of `kabuki chaos list`: a cluster's targets and its active faults.
 
-import { type FaultList, type FaultRecord, hitsInWords, namesOf, type PartInfo, type Topology } from '../../lib/faults/index.js'
+import {
+  type FaultList,
+  type FaultRecord,
+  hitsInWords,
+  namesOf,
+  type PartInfo,
+  type Topology,
+  warningLine
+} from '../../lib/faults/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
 import { firstLines, folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
 
@@ -55,13 +63,18 @@ function roleWords(parts: readonly PartInfo[]): string[] {
   return [`${role}:leader (${leader === undefined ? 'none' : machineOf(leader.address)})`, `${role}:follower`]
 }
 
-function faultLines({ id, text, targets, fault, untilMs, endedMs, hits, held = 0 }: FaultRecord, nowMs: number, width: number): string[] {
+function faultLines(
+  { id, text, targets, fault, untilMs, endedMs, hits, held = 0, warnings = [] }: FaultRecord,
+  nowMs: number,
+  width: number
+): string[] {
   const isSaid = targets.every(target => fault.targets.includes(target))
   const notes = [
     ...(isSaid ? [] : [`hit ${namesOf(targets)}`]),
     ...(hits === undefined ? [] : [hitsInWords(hits)]),
     ...(held === 0 ? [] : [`holding ${held}`]),
-    ...(untilMs === undefined || endedMs !== undefined ? [] : [`ends in ${formatDuration(Math.max(0, untilMs - nowMs))}`])
+    ...(untilMs === undefined || endedMs !== undefined ? [] : [`ends in ${formatDuration(Math.max(0, untilMs - nowMs))}`]),
+    ...warnings.map(warningLine)
   ]
   const [first = '', ...rest] = folded(printableLine([`${id}: ${text}`, ...notes].join('; ')), width - 2).split('\n')
   return [first, ...rest.map(line => `  ${line}`)]

@@ -1,6 +1,7 @@
 // Formats the default output of `kabuki status`: leaders, problems and what runs where.
 
 import { dataDirDefault, kabukiCommand } from '../../lib/cluster/index.js'
+import { warningLines } from '../../lib/faults/index.js'
 import { type ActorLine, type ClusterStatus, type JudgedStatus, type Problem, versionHint } from '../../lib/kubernetes/health/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
 import { counted, fitted, folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
@@ -62,7 +63,8 @@ const nameIn = (address: string): string => address.slice(address.indexOf('/') +
 
 function faultLines({ faults = [] }: ClusterStatus, width: number): string[] {
   const lines = faults.slice(0, faultsMax).map(({ id, text }) => fitted(printableLine(`${id}: ${text}`), width))
-  return faults.length <= faultsMax ? lines : [...lines, `and ${faults.length - faultsMax} more: \`kabuki chaos list\``]
+  const more = faults.length <= faultsMax ? [] : [`and ${faults.length - faultsMax} more: \`kabuki chaos list\``]
+  return [...lines, ...more, ...warningLines(faults).flatMap(line => folded(printableLine(line), width).split('\n'))]
 }
 
 function wrongLines(problems: readonly Problem[], width: number, dataDir: string): string[] {

@@ -1,5 +1,6 @@
 // Formats the output of `kabuki status --all`: tables of every machine, thread and actor.
 
+import { warningLines } from '../../lib/faults/index.js'
 import type { ActorLine, JudgedStatus } from '../../lib/kubernetes/health/index.js'
 import { formatDuration, printableLine } from '../../lib/runtime/std/index.js'
 import { renderForeignNodes } from './foreign-nodes.js'
@@ -24,7 +25,8 @@ export function renderStatus(status: JudgedStatus): string {
       `leaders      ${Object.entries(leaders)
         .map(([component, address]) => `${component} ${address}`)
         .join(', ')}`,
-      ...(status.faults ?? []).map(({ id, text }) => `fault        ${printableLine(`${id}: ${text}`)}`)
+      ...(status.faults ?? []).map(({ id, text }) => `fault        ${printableLine(`${id}: ${text}`)}`),
+      ...warningLines(status.faults ?? []).map(line => `             ${printableLine(line)}`)
     ].join('\n'),
     table(
       ['MACHINE', 'STATE', 'THREADS'],

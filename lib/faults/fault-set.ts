@@ -11,6 +11,7 @@ export interface InForce extends Aimed {
   hit: Hit
   /** It keeps parts down or paused, so `resume` ends it and a plain `heal` does not. */
   readonly holds: boolean
+  readonly warnings?: readonly string[]
   readonly sinceMs: number
   untilMs?: number
 }

@@ -1,6 +1,7 @@
 // The interface that a cluster, on threads or in the simulator, implements for the injector.
 
 import type { Conditions } from './conditions.js'
+import type { FaultBase } from './fault.js'
 import type { Answer, Steps } from './steps.js'
 import type { Topology, Wanted } from './targets/topology.js'
 
@@ -39,6 +40,8 @@ export interface FaultHost {
   /** Runs the steps after a delay. Returns a function that cancels them. */
   after(delayMs: number, steps: () => Steps<unknown>): () => void
   topology(wanted: Wanted): Answer<Topology>
+  /** What the fault misses for reasons that the topology does not show. Called after `topology`. */
+  warnings?(fault: FaultBase): Answer<readonly string[]>
   /** Called for every act of a fault before the first one is performed. */
   refusalOf(act: Act): Answer<string | undefined>
   /** Starts a controller that nothing has needed yet, or waits for a restart, so that the act finds its target running. */

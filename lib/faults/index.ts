@@ -29,6 +29,16 @@ export { type Answer, answerOf, type Later, type Steps } from './steps.js'
 export { aim, wantedFor } from './targets/aim.js'
 export { namesIn } from './targets/foreign.js'
 export { isStrange } from './targets/parts.js'
-export { type MachineInfo, type PartInfo, type PodInfo, podInfoOf, type Topology, type Wanted } from './targets/topology.js'
+export {
+  type MachineInfo,
+  type PartInfo,
+  type PodInfo,
+  podInfoOf,
+  type RuntimeName,
+  runtimeNames,
+  type Topology,
+  type Wanted
+} from './targets/topology.js'
+export { warningLine, warningLines } from './warnings.js'
 export { namesOf } from './words.js'
 export { concernsWrites, writeDelayMs } from './writes.js'

@@ -16,14 +16,17 @@ import { readFault } from './read-fault.js'
 import { type FaultList, type FaultRecord, hitsInWords, recordOf } from './record.js'
 import { answerOf, answersOf, type Steps } from './steps.js'
 import { aim, wantedFor } from './targets/aim.js'
+import { warningLine, warningsOf } from './warnings.js'
 import { linesOf, namesOf } from './words.js'
 
 export interface Injected {
-  /** A description of what was done. */
+  /** A description of what was done, followed by a line for each warning. */
   readonly done: string
   readonly id: string
   /** The names of the targets that were hit. */
   readonly targets: readonly string[]
+  /** The parts of its target that the fault does not reach. Absent if it reaches all of it. */
+  readonly warnings?: readonly string[]
 }
 
 /** `began` is emitted for every fault, including instant ones, `heal` and `resume`. `ended` is emitted for faults that were active. */
@@ -33,7 +36,7 @@ export interface FaultEvent {
 }
 
 /** What a fault will do, once it is known that it can. */
-interface Planned extends Pick<InForce, 'hit' | 'holds'> {
+interface Planned extends Pick<InForce, 'hit' | 'holds' | 'warnings'> {
   readonly acts: readonly Act[]
   readonly lasts: boolean
 }
@@ -82,9 +85,9 @@ export class Injector {
     if (kindOf(fault).mends === true) return yield* this.#mend(fault, sinceMs)
     const before = this.#sameAs(fault)
     if (before !== undefined) return before
-    const { hit, holds, ...planned } = yield* this.#aim(fault)
+    const { acts, lasts, ...planned } = yield* this.#aim(fault)
     if (this.#set.all.length >= inForceMax) throw new FaultError(`${inForceMax} faults are active: \`kabuki chaos heal --all\` ends them`)
-    return this.#sameAs(fault) ?? (yield* this.#begin({ id: fault.id ?? this.#nextId(fault), fault, hit, holds, sinceMs }, planned))
+    return this.#sameAs(fault) ?? (yield* this.#begin({ id: fault.id ?? this.#nextId(fault), fault, ...planned, sinceMs }, { acts, lasts }))
   }
 
   /** Validates a fault like `inject`, but does not inject it. */
@@ -118,7 +121,7 @@ export class Injector {
     if (one === undefined) return undefined
     if (JSON.stringify(one.fault) !== JSON.stringify(fault))
       throw new FaultError(`another active fault has the id ${one.id}: \`kabuki chaos heal ${one.id}\` ends it`, ['id'])
-    return { done: `${one.id} is already active`, id: one.id, targets: recordOf(one).targets }
+    return injectedOf(recordOf(one), `${one.id} is already active`)
   }
 
   #nextId({ action }: Fault): string {
@@ -135,7 +138,8 @@ export class Injector {
     yield* this.#refuse(acts)
     const lasts = kind.lasts?.(aimed) ?? true
     const names = lasts ? kind.holds?.(aimed) : undefined
-    return { hit: { ...aimed.hit, held: actorsIn(names ?? [], topology.parts) }, holds: names !== undefined, acts, lasts }
+    const warnings = [...warningsOf(kind, aimed, topology), ...(yield* answerOf(this.#host.warnings?.(fault) ?? []))]
+    return { hit: { ...aimed.hit, held: actorsIn(names ?? [], topology.parts) }, holds: names !== undefined, warnings, acts, lasts }
   }
 
   *#refuse(acts: readonly Act[]): Steps<void> {
@@ -170,7 +174,7 @@ export class Injector {
     // The message may say "it restarts in 3s", so warn that another fault can keep the target down longer.
     const others = lasts ? this.#set.beneath(one).map(other => other.id) : []
     const stacked = others.length === 0 ? '' : `\nalso active on this target: ${namesOf(others)}; an effect lasts until its last fault ends`
-    return { done: (kind.done?.({ id, fault, hit }, said) ?? linesOf(said)) + stacked, id, targets: record.targets }
+    return injectedOf(record, (kind.done?.({ id, fault, hit }, said) ?? linesOf(said)) + stacked)
   }
 
   /** A paused container that is killed never comes back under its address, so its pause ends. */
@@ -261,5 +265,8 @@ export class Injector {
     for (const listener of this.#listeners) listener({ type, record })
   }
 }
+
+const injectedOf = ({ id, targets, warnings }: FaultRecord, done: string): Injected =>
+  warnings === undefined ? { done, id, targets } : { done: [done, ...warnings.map(warningLine)].join('\n'), id, targets, warnings }
 
 const firedOf = (record: FaultRecord | undefined): string => (record?.hits === undefined ? '' : `; it ${hitsInWords(record.hits)}`)

@@ -39,6 +39,8 @@ export interface FaultKind<Name extends string = string, Options = object> {
   check?(fault: FaultBase & Options): void
   /** Why it cannot have its effect in this cluster. */
   refusal?(aimed: Aimed<Options>, topology: Topology): string | undefined
+  /** The parts of its target that it does not reach in this cluster, one sentence for each. */
+  warnings?(aimed: Aimed<Options>, topology: Topology): readonly string[]
   /** Adds its effect to the conditions. Active faults are applied oldest first. */
   impose?(conditions: Conditions, aimed: Aimed<Options>): void
   /** False: it is over as soon as its acts are done. Default: true. */

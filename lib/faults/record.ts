@@ -15,6 +15,8 @@ export interface FaultRecord {
   readonly text: string
   /** A description with the resolved targets: `You kill control-1/store`. */
   readonly sentence: string
+  /** The parts of its target that the fault does not reach. Absent if it reaches all of it. */
+  readonly warnings?: readonly string[]
   /** All times are on the host's real clock. */
   readonly sinceMs: number
   readonly untilMs?: number
@@ -34,7 +36,7 @@ export interface FaultList {
   readonly ended: readonly FaultRecord[]
 }
 
-export function recordOf({ id, fault, hit, sinceMs, untilMs }: InForce, hits?: Hits): FaultRecord {
+export function recordOf({ id, fault, hit, warnings = [], sinceMs, untilMs }: InForce, hits?: Hits): FaultRecord {
   const names = [namesHit(hit), hit.sides[1]]
   const said = fault.targets.map((text, at) => namesOf(names[at] ?? []) || text)
   return {
@@ -43,6 +45,7 @@ export function recordOf({ id, fault, hit, sinceMs, untilMs }: InForce, hits?: H
     targets: names.flat(),
     text: formatFault(fault),
     sentence: sentenceOf({ ...fault, targets: said }),
+    ...(warnings.length > 0 && { warnings }),
     sinceMs,
     ...(untilMs !== undefined && { untilMs }),
     ...(hits !== undefined && kindOf(fault).counts === true && { hits: 0, ...hits[id] })

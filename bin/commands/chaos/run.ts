@@ -2,6 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
+import { warningLine } from '../../../lib/faults/index.js'
 import { LiveRun, type Round } from '../../../lib/proof/chaos-run/index.js'
 import { encodeApiHistory, historyRecords, violationPage } from '../../../lib/proof/check/index.js'
 import { type Probe, probeLines } from '../../../lib/proof/probe/index.js'
@@ -105,6 +106,7 @@ function resultOf(run: LiveRun, seed: number, files: readonly string[]): object 
     faults: faultCounts(run),
     drawn,
     refused,
+    warnings: [...breaker.warnings],
     ...judged,
     violations,
     files
@@ -138,6 +140,7 @@ function verdictLines(run: LiveRun, files: readonly string[], isChecked: boolean
     ...probers.flatMap(({ probe, tally }) => probeLines(probe.text, tally.report())),
     ...violations.flatMap(({ guarantee, excerpt }) => [`violated: ${guarantee}`, excerpt.replaceAll(/^/gm, '    ')]),
     ...files.map(file => `saved: ${file}`),
+    ...[...run.breaker.warnings].map(warningLine),
     ...(violations.length === 0 ? ending : [])
   ]
 }

@@ -12,8 +12,6 @@ import {
   Injector,
   kindOf,
   NobodyLeads,
-  namesIn,
-  namesOf,
   readFault,
   type Steps,
   type Topology,
@@ -26,19 +24,15 @@ import { ClusterHost } from './host.js'
 
 const lookMs = 20
 const delayingActions = ['slow', 'duplicate', 'reorder']
-const blockingActions = ['partition', 'cut']
-const thisKabukiOnly = "this applies only to this member's API: run it on the other members too, or clients can bypass it"
 
 export class FaultDriver {
   readonly injector: Injector
   readonly host: ClusterHost
   readonly #latest = new Map<string, Promise<unknown>>() // By action.
   readonly #kernel: ClusterInfo['runtime']['kernel']
-  readonly #membership: ClusterInfo['membership']
 
   constructor(cluster: ClusterInfo & { readonly actions: ActionLog }) {
     this.#kernel = cluster.runtime.kernel
-    this.#membership = cluster.membership
     this.host = new ClusterHost(cluster, machine => this.injector.turnOff(machine))
     this.injector = new Injector(this.host)
     this.injector.listen(({ type, record }) => {
@@ -51,21 +45,13 @@ export class FaultDriver {
     const fault = readFault(value)
     const inject = async (): Promise<Injected> => {
       if (this.#kernel !== undefined) await this.#checkKernel(fault)
-      const injected = await onceLed(() => this.injector.inject(fault))
-      return { ...injected, done: [injected.done, ...this.caveatsOf(fault), ...(await this.#spareOf(fault))].join('\n') }
+      return onceLed(() => this.injector.inject(fault))
     }
     if (kindOf(fault).isExclusive !== true) return inject()
     // Two at a time would both be judged by a cluster that neither has broken yet.
     const turn = (this.#latest.get(fault.action) ?? Promise.resolve()).then(inject, inject)
     this.#latest.set(fault.action, turn)
     return turn
-  }
-
-  /** What that fault does not hit in this cluster, though its user would think so. */
-  caveatsOf({ action, targets = [] }: { readonly action: string; readonly targets?: readonly string[] }): readonly string[] {
-    const foreign = blockingActions.includes(action) ? this.#foreignIn(targets) : []
-    if (foreign.length === 0) return []
-    return [`only the link to the API is cut: the pods of ${namesOf(foreign)} go on, and other machines reach them`]
   }
 
   /** Rejects a fault that would reach components and stand-ins, but not real pods. */
@@ -76,17 +62,6 @@ export class FaultDriver {
         `${action} needs a VXLAN device to reach real pods: run \`sudo modprobe vxlan\`, or use lose or partition (${message})`
       )
     })
-  }
-
-  /** A fault of clients over HTTPS spares the API servers of other kabukis. */
-  async #spareOf({ action, targets }: Fault): Promise<readonly string[]> {
-    const hitsClients =
-      (action === 'api' && targets.length === 0) || (['api', ...blockingActions].includes(action) && this.#foreignIn(targets).length > 0)
-    return hitsClients && ((await this.#membership?.list())?.length ?? 0) > 1 ? [thisKabukiOnly] : []
-  }
-
-  #foreignIn(targets: readonly string[]): string[] {
-    return namesIn({ targets }).filter(name => this.host.isForeign(name))
   }
 
   /** Refuses a fault as `inject` would, and does nothing. */

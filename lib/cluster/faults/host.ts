@@ -3,8 +3,10 @@
 import {
   type Act,
   type Conditions,
+  type FaultBase,
   type Hits,
   KubeletConditions,
+  namesIn,
   needsRunning,
   type Steps,
   type Topology,
@@ -13,7 +15,7 @@ import {
 import { type Cast, type Imposers, runSteps, ThreadsHost } from '../../faults/threads/index.js'
 import type { MachinePlan } from '../../plan/index.js'
 import { formatDuration, unreachable } from '../../runtime/std/index.js'
-import type { ClusterActors } from '../cluster-info.js'
+import type { ClusterActors, ClusterInfo } from '../cluster-info.js'
 import { wipeDisk } from '../data-dir.js'
 import { ApiRules } from './api-rules.js'
 import { corrupt, imposeDisks } from './disk-faults.js'
@@ -22,13 +24,13 @@ import { imposePods, killContainers } from './pod-faults.js'
 import { Survey } from './survey.js'
 
 export class ClusterHost extends ThreadsHost {
-  readonly #cluster: ClusterActors
+  readonly #cluster: ClusterInfo
   readonly #survey: Survey
   readonly #rules: ApiRules
   readonly #kubelets: KubeletConditions
 
   /** `turnOff` is called when a node that is shutting down has ended its pods. */
-  constructor(cluster: ClusterActors, turnOff: (machine: string) => Steps<void>) {
+  constructor(cluster: ClusterInfo, turnOff: (machine: string) => Steps<void>) {
     super(castOf(cluster))
     const { runtime } = cluster
     this.#cluster = cluster
@@ -46,8 +48,13 @@ export class ClusterHost extends ThreadsHost {
     return this.#survey.topology(wanted)
   }
 
-  isForeign(name: string): boolean {
-    return this.#survey.foreign.has(name) && !this.#cluster.plan.machines.some(machine => machine.name === name)
+  /** A fault that hits clients over HTTPS does not reach the API servers of other kabuki processes. */
+  async warnings(fault: FaultBase): Promise<readonly string[]> {
+    const { plan, membership } = this.#cluster
+    const isForeign = (name: string): boolean => this.#survey.foreign.has(name) && !plan.machines.some(machine => machine.name === name)
+    const hitsClients = fault.targets.length === 0 || namesIn(fault).some(isForeign)
+    if (!hitsClients || ((await membership?.list())?.length ?? 0) < 2) return []
+    return ["this applies only to this member's API: run it on the other members too, or clients can bypass it"]
   }
 
   protected override async refuse(act: Act): Promise<void> {

@@ -2,14 +2,15 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerManagerProtocol, SupervisorProtocol } from '../../../actors/roster.js'
-import { isStrange, type PartInfo, type PodInfo, podInfoOf, type Topology, type Wanted } from '../../faults/index.js'
+import { isStrange, type PartInfo, type PodInfo, podInfoOf, type RuntimeName, type Topology, type Wanted } from '../../faults/index.js'
 import type { Parts, Targets } from '../../faults/threads/index.js'
 import type { ApiRef } from '../../kubernetes/client/index.js'
 import { dnsActor } from '../../kubernetes/names/index.js'
 import { clusterSupervisor, rootSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Part } from '../../runtime/threads/index.js'
-import type { ClusterActors } from '../cluster-info.js'
+import { withAddedImages } from '../added-images.js'
+import type { ClusterInfo } from '../cluster-info.js'
 import { ForeignNodes, type Node } from './foreign-nodes.js'
 
 const managerActor = 'controller-manager'
@@ -23,13 +24,13 @@ const decoder = new TextDecoder()
 
 export class Survey {
   readonly foreign = new ForeignNodes()
-  readonly #cluster: ClusterActors
+  readonly #cluster: ClusterInfo
   readonly #states: Pick<Parts, 'stateOf'>
   readonly #targets: Targets
   readonly #isGone: (machine: string) => boolean
   readonly #asked = new Set<string>() // The managers that have named their controllers.
 
-  constructor(cluster: ClusterActors, parts: Parts, isGone: (machine: string) => boolean) {
+  constructor(cluster: ClusterInfo, parts: Parts, isGone: (machine: string) => boolean) {
     this.#cluster = cluster
     this.#states = parts
     this.#targets = parts.targets
@@ -57,6 +58,7 @@ export class Survey {
     const own = {
       machines,
       parts,
+      runtimes: runtimesOf(this.#cluster),
       ...(typeof pods === 'string' ? { pods: [], podsProblem: pods } : { pods: pods.map(podInfoOf).map(placed) })
     }
     if (wanted.zones !== true && wanted.names?.some(name => isStrange(name, own)) !== true) return own
@@ -152,4 +154,13 @@ export class Survey {
     }
     return 'no apiserver lists them: run `kabuki status` to see why'
   }
+}
+
+function runtimesOf({ shape, dataDir }: ClusterInfo): RuntimeName[] {
+  if (shape.runtime === 'simulated') return ['simulated']
+  const added = withAddedImages(shape, dataDir).images.map(({ program, url }): RuntimeName => {
+    if (program !== undefined) return 'program'
+    return url.endsWith('/') ? 'stand-in' : 'module'
+  })
+  return [...new Set([shape.runtime, ...added])]
 }

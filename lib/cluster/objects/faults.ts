@@ -117,7 +117,7 @@ export class FaultObjects {
   }
 
   #heard({ type, record }: FaultEvent): void {
-    const { fault, text, targets, hits } = record
+    const { fault, text, targets, hits, warnings = [] } = record
     const name = nameOf(record.id)
     if (kindOf(fault).mends === true) return
     const known = this.#entries.get(name)
@@ -127,7 +127,7 @@ export class FaultObjects {
     entry.record = record
     this.#entries.set(name, entry)
     const hit = isDeepStrictEqual(targets, fault.targets) || targets.length === 0 ? '' : `; it hit ${targets.join(', ')}`
-    if (type === 'began') this.#events.tell(entry.metadata, 'Injected', [`${text}${hit}`, ...this.#driver.caveatsOf(fault)].join('; '))
+    if (type === 'began') this.#events.tell(entry.metadata, 'Injected', [`${text}${hit}`, ...warnings].join('; '))
     else this.#events.tell(entry.metadata, 'Ended', `${text}${hits === undefined ? '' : `; it ${hitsInWords(hits)}`}`)
     const inForce = new Set(this.#driver.injector.inForce.map(({ id }) => id))
     if (!entry.isObject && !inForce.has(record.id)) this.#entries.delete(name)
@@ -168,6 +168,7 @@ function objectOf({ metadata, spec, fault, record: last, failure }: Entry, inFor
     state,
     command: formatFault(unnamed),
     targets: record?.targets.slice(0, targetsMax),
+    warnings: record?.warnings,
     hits: record?.hits,
     held: inForce?.held,
     endsAt: inForce?.untilMs === undefined ? undefined : secondsText(inForce.untilMs),

@@ -2,7 +2,7 @@
 
 import type { FaultKind } from '../kind.js'
 import { untilOf } from '../words.js'
-import { container, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
+import { container, containerWarnings, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
 
 export const crash: FaultKind<'crash', OfContainer & { readonly exitCode: number }> = {
   name: 'crash',
@@ -13,6 +13,7 @@ export const crash: FaultKind<'crash', OfContainer & { readonly exitCode: number
     exitCode: { type: 'integer', flag: 'exit-code', help: 'the exit code of the containers', min: 0, max: 255, default: 1 }
   },
   refusal: podsRefusal,
+  warnings: containerWarnings,
   impose: (conditions, aimed) => imposeOnPods(conditions, aimed, { effect: 'crash', exitCode: aimed.fault.exitCode }),
   done: aimed => `${whomOf(aimed)} crashes with exit code ${aimed.fault.exitCode} ${untilOf(aimed)}`,
   sentence: ({ targets: [target] }) => `You make ${target} crash`

@@ -6,6 +6,7 @@ import { FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
 import { namesOf, untilOf } from '../words.js'
 import { rateMax, rateMin } from './clock-limits.js'
+import { clockWarnings } from './clock-warnings.js'
 
 export const drift: FaultKind<'drift', { readonly rate: number }> = {
   name: 'drift',
@@ -18,6 +19,7 @@ export const drift: FaultKind<'drift', { readonly rate: number }> = {
     if (rate === 1) throw new FaultError('a rate of 1 changes nothing: `kabuki chaos heal` resets a clock', ['rate'])
   },
   draws: { options: [0.2, 0.5, 2, 5].map(rate => ({ rate })) },
+  warnings: clockWarnings,
   impose({ clocks }, { fault: { rate }, hit }) {
     for (const machine of hit.machines)
       setOwn(clocks, machine, { ...getOwn(clocks, machine), rate: clamped((getOwn(clocks, machine)?.rate ?? 1) * rate, rateMin, rateMax) })

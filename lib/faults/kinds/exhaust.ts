@@ -3,6 +3,7 @@
 import type { StarvedResource } from '../../kubernetes/kubelet/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
+import { runtimeWarnings } from '../warnings.js'
 import { linesOf, untilOf } from '../words.js'
 
 export const exhaust: FaultKind<'exhaust'> = {
@@ -11,6 +12,13 @@ export const exhaust: FaultKind<'exhaust'> = {
   takes: 'node',
   word: { name: 'resource', choices: ['memory', 'disk', 'pids'] satisfies StarvedResource[] },
   options: {},
+  warnings: ({ fault, hit }, topology) =>
+    runtimeWarnings(
+      hit,
+      topology,
+      ['runc', 'program', 'module', 'stand-in'],
+      containers => `only the kubelet sees the shortage: ${containers} do not run out of ${fault.targets[1]}`
+    ),
   impose({ exhausted }, { fault, hit }) {
     for (const machine of hit.machines)
       setOwn(exhausted, machine, [...new Set([...(getOwn(exhausted, machine) ?? []), fault.targets[1] as StarvedResource])])

@@ -2,6 +2,7 @@
 
 import type { FaultKind } from '../kind.js'
 import type { ContainerInfo } from '../targets/topology.js'
+import { podWarnings } from '../warnings.js'
 import { untilOf } from '../words.js'
 import { container, containersMeant, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
 
@@ -21,10 +22,11 @@ export const failProbe: FaultKind<'fail-probe', OfContainer & { readonly probe: 
     return podsRefusal(aimed) ?? (there.has(fault.probe) ? undefined : `${whomOf(aimed)} has no ${fault.probe} probe: ${instead}`)
   },
   impose: (conditions, aimed) => imposeOnPods(conditions, aimed, { effect: 'probe', probe: aimed.fault.probe }),
-  done(aimed) {
-    const { probe } = aimed.fault
-    const note = probe === 'startup' ? '\ncontainers that have started keep running: kill the pod to restart them' : ''
-    return `${whomOf(aimed)} fails its ${probe} probe ${untilOf(aimed)}${note}`
+  warnings({ fault, hit }) {
+    const missed = hit.pods.filter(pod => !containersMeant(pod, fault).some(({ probes }) => probes.includes(fault.probe)))
+    const started = fault.probe === 'startup' ? ['containers that have started keep running: kill the pod to restart them'] : []
+    return [...podWarnings(missed, `have no ${fault.probe} probe`), ...started]
   },
+  done: aimed => `${whomOf(aimed)} fails its ${aimed.fault.probe} probe ${untilOf(aimed)}`,
   sentence: ({ targets: [target], probe }) => `You make ${target} fail its ${probe} probe`
 }

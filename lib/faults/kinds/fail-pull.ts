@@ -2,7 +2,7 @@
 
 import type { FaultKind } from '../kind.js'
 import { untilOf } from '../words.js'
-import { container, containersMeant, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
+import { container, containersMeant, containerWarnings, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
 
 export const failPull: FaultKind<'fail-pull', OfContainer> = {
   name: 'fail-pull',
@@ -11,11 +11,10 @@ export const failPull: FaultKind<'fail-pull', OfContainer> = {
   options: { container },
   refusal: podsRefusal,
   impose: (conditions, aimed) => imposeOnPods(conditions, aimed, { effect: 'pull' }),
-  done(aimed) {
-    const { pods } = aimed.hit
-    const runs = pods.some(pod => containersMeant(pod, aimed.fault).some(({ isRunning }) => isRunning))
-    const note = runs ? '\nrunning containers are not affected: roll out or kill the pod to force a pull' : ''
-    return `${whomOf(aimed)} fails to pull ${untilOf(aimed)}${pods.length === 0 ? '\nthere is no such pod yet' : note}`
+  warnings(aimed) {
+    const runs = aimed.hit.pods.some(pod => containersMeant(pod, aimed.fault).some(({ isRunning }) => isRunning))
+    return [...containerWarnings(aimed), ...(runs ? ['running containers are not affected: roll out or kill the pod to force a pull'] : [])]
   },
+  done: aimed => `${whomOf(aimed)} fails to pull ${untilOf(aimed)}${aimed.hit.pods.length === 0 ? '\nthere is no such pod yet' : ''}`,
   sentence: ({ targets: [target] }) => `You make ${target} fail to pull its images`
 }

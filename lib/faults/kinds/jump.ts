@@ -4,6 +4,7 @@ import { formatDuration, getOwn, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
 import { namesOf, untilOf } from '../words.js'
 import { offMsMax } from './clock-limits.js'
+import { clockWarnings } from './clock-warnings.js'
 
 export const jump: FaultKind<'jump', { readonly byMs: number }> = {
   name: 'jump',
@@ -11,6 +12,7 @@ export const jump: FaultKind<'jump', { readonly byMs: number }> = {
   takes: 'machine',
   options: { byMs: { type: 'duration', flag: 'by', help: 'how far to jump', min: 1, max: offMsMax, isRequired: true } },
   draws: { options: [500, 5_000, 20_000].map(byMs => ({ byMs })) },
+  warnings: clockWarnings,
   impose({ clocks }, { id, fault, hit }) {
     for (const machine of hit.machines)
       setOwn(clocks, machine, { ...getOwn(clocks, machine), jumps: { ...getOwn(clocks, machine)?.jumps, [id]: fault.byMs } })

@@ -6,8 +6,9 @@ import type { Act } from '../host.js'
 import type { Aimed, FaultKind } from '../kind.js'
 import { addEffect } from '../part-conditions.js'
 import type { PodInfo, Topology } from '../targets/topology.js'
+import { podWarnings, runtimeWarnings } from '../warnings.js'
 import { linesOf } from '../words.js'
-import { container, containersMeant, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
+import { container, containersMeant, containerWarnings, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
 
 export interface KillOptions extends OfContainer {
   readonly stayDown?: boolean
@@ -30,6 +31,20 @@ export const kill: FaultKind<'kill', KillOptions> = {
   refusal(aimed, topology) {
     if (aimed.hit.pods.length > 0) return podsRefusal(aimed) ?? refusalToKillPods(aimed, topology)
     return aimed.fault.container === undefined ? undefined : `--container applies to pods, and ${aimed.fault.targets[0]} is not a pod`
+  },
+  warnings(aimed, topology) {
+    const { fault, hit } = aimed
+    if (fault.power === true)
+      return runtimeWarnings(
+        hit,
+        topology,
+        ['runc', 'program', 'stand-in'],
+        containers => `the volumes of ${containers} lose no unsynced data`
+      )
+    if (isKeptFromRunning(aimed)) return containerWarnings(aimed)
+    const running = new Set(runningOf(aimed))
+    const missed = hit.pods.filter(pod => !running.has(pod) && pod.hasEnded !== true)
+    return podWarnings(missed, fault.container === undefined ? 'are not running' : `do not run the container ${fault.container}`)
   },
   lasts: aimed => isKeptFromRunning(aimed) || aimed.fault.stayDown === true || downMsOf(aimed.fault) !== undefined,
   holds: ({ hit }) => (hit.parts.length === 0 ? undefined : hit.parts.map(({ name }) => name)),

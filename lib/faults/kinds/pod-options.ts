@@ -5,6 +5,7 @@ import type { Conditions } from '../conditions.js'
 import type { Aimed, Hit } from '../kind.js'
 import type { FaultOption } from '../options.js'
 import type { ContainerInfo, PodInfo } from '../targets/topology.js'
+import { podWarnings } from '../warnings.js'
 import { namesOf } from '../words.js'
 
 export interface OfContainer {
@@ -35,6 +36,11 @@ export function podsRefusal({ fault, hit }: Aimed<OfContainer>): string | undefi
   if (pods.some(pod => containersMeant(pod, fault).length > 0)) return undefined
   const names = new Set(pods.flatMap(({ containers }) => containers.map(({ name }) => name)))
   return `${whom} has no container ${JSON.stringify(fault.container)}: it has ${namesOf([...names])}`
+}
+
+export function containerWarnings({ fault, hit }: Aimed<OfContainer>): string[] {
+  const missed = hit.pods.filter(pod => containersMeant(pod, fault).length === 0)
+  return podWarnings(missed, `have no container ${fault.container}`)
 }
 
 export function imposeOnPods({ pods }: Conditions, { fault: { container }, hit }: Aimed<OfContainer>, effect: PodEffect): void {

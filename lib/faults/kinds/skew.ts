@@ -6,6 +6,7 @@ import { FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
 import { namesOf, untilOf } from '../words.js'
 import { offMsMax } from './clock-limits.js'
+import { clockWarnings } from './clock-warnings.js'
 
 const offBy = (byMs: number): string => `${formatDuration(Math.abs(byMs))} ${byMs < 0 ? 'behind' : 'ahead'}`
 
@@ -20,6 +21,7 @@ export const skew: FaultKind<'skew', { readonly byMs: number }> = {
     if (byMs === 0) throw new FaultError('a skew of 0 changes nothing: `kabuki chaos heal` resets a clock', ['by'])
   },
   draws: { options: [-300_000, -5_000, 5_000, 300_000].map(byMs => ({ byMs })) },
+  warnings: clockWarnings,
   impose({ clocks }, { fault, hit }) {
     for (const machine of hit.machines)
       setOwn(clocks, machine, {

@@ -92,6 +92,7 @@ export class SimulatedHost implements FaultHost {
     const now = (): Topology => ({
       machines: machinesOf(this.#machines, name => this.#imposed.gone.includes(name)),
       parts: this.parts(),
+      runtimes: ['simulated'],
       pods: []
     })
     const { apiOf } = this.#options

@@ -13,6 +13,7 @@ import {
   FaultError,
   type FaultList,
   type FaultRecord,
+  type Injected,
   Injector,
   kindOf,
   NobodyLeads,
@@ -33,7 +34,7 @@ export interface SimulatedClusterOptions {
 
 /** What came of a fault: what was done, or why it was refused. */
 export type FaultOutcome =
-  | { readonly ok: true; readonly text: string; readonly id: string; readonly targets: readonly string[] }
+  | ({ readonly ok: true; readonly text: string } & Omit<Injected, 'done'>)
   | { readonly ok: false; readonly text: string; readonly error: FaultError }
 
 const somebody = 'root/you'
@@ -107,7 +108,13 @@ export class SimulatedCluster {
         pending.value =
           outcome instanceof FaultError
             ? { ok: false, text: outcome.message, error: outcome }
-            : { ok: true, text: outcome.done, id: outcome.id, targets: outcome.targets }
+            : {
+                ok: true,
+                text: outcome.done,
+                id: outcome.id,
+                targets: outcome.targets,
+                ...(outcome.warnings && { warnings: outcome.warnings })
+              }
       })
       const records = this.#consequences
       this.#consequences = undefined

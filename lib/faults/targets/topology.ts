@@ -5,6 +5,8 @@ export interface Topology {
   readonly machines: readonly MachineInfo[]
   /** Components, containers, and the controllers of each manager, also those that have not started. */
   readonly parts: readonly PartInfo[]
+  /** The ways in which the nodes can run a container. Absent if the machines are not a Kubernetes cluster. */
+  readonly runtimes?: readonly RuntimeName[]
   /** Empty unless pods were requested. */
   readonly pods: readonly PodInfo[]
   /** Why the requested pods could not be listed. */
@@ -12,6 +14,9 @@ export interface Topology {
   /** Nodes whose kubelet runs outside this process. Present only if there are any, and zones or their names were requested. */
   readonly foreign?: readonly ForeignNode[]
 }
+
+export const runtimeNames = ['stand-in', 'module', 'program', 'runc', 'simulated'] as const
+export type RuntimeName = (typeof runtimeNames)[number]
 
 /** Data that must be read through the API, and so is fetched only if a target needs it. */
 export interface Wanted {

@@ -182,7 +182,9 @@ export class Parts {
     const actors = target.actors.filter(actor => !runtime.where.isSilent(actor))
     if (act.power) await runtime.outages.begin(threads, actors)
     else await this.#end(threads, actors, 'killed')
-    const lost = act.power ? `, ${await runtime.cutPower(target.parts.map(({ address }) => address))} unsaved bytes lost` : ''
+    const lostBytes = act.power ? await runtime.cutPower(target.parts.map(({ address }) => address)) : 0
+    // Only the disks of actors are examined, so a zero would say nothing about the volumes of pods.
+    const lost = lostBytes > 0 ? `, ${lostBytes} unsaved bytes lost` : ''
     return `killed ${target.kind} ${target.name}${lost}; ${this.#returnOf(target, act)}`
   }
 

@@ -74,6 +74,8 @@ export interface Problem {
 }
 
 export interface FaultLine {
+  /** The parts of its target that the fault does not reach. */
+  readonly warnings?: readonly string[]
   readonly id: string
   /** The fault in `kabuki chaos` syntax. */
   readonly text: string

@@ -4,7 +4,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Fault, FaultList, FaultRecord, Topology } from '../../faults/index.js'
+import type { Fault, FaultList, FaultRecord, Injected, Topology } from '../../faults/index.js'
 import type { LiveFault } from './fault-plan.js'
 import { insist, type Target } from './target.js'
 
@@ -19,6 +19,8 @@ export class Breaker {
   readonly drawn: LiveFault[] = []
   /** The drawn faults that were rejected, usually because their controller was not running. */
   readonly refused: LiveFault[] = []
+  /** The distinct warnings of the faults that began. */
+  readonly warnings = new Set<string>()
   readonly #target: Target
   readonly #listener: FaultListener
   readonly #prefix = `run-${randomBytes(3).toString('hex')}-`
@@ -74,9 +76,7 @@ export class Breaker {
     try {
       const fault = clock === undefined ? await this.#aimed(drawn) : undefined
       ended = this.#listener(drawn.pod === undefined ? text : `${text} (${fault?.targets[0]})`, fault?.targets ?? [])
-      await this.#target.call(
-        clock === undefined ? { method: 'chaos', params: { ...fault, id } } : { method: 'clock', params: clock.begin }
-      )
+      await (clock === undefined ? this.#inject({ ...(fault as Fault), id }) : this.#target.call({ method: 'clock', params: clock.begin }))
     } catch {
       this.refused.push(drawn)
       ended(true)
@@ -86,6 +86,11 @@ export class Breaker {
       if (clock === undefined) await insist(() => this.#heal(id))
       ended(false)
     }
+  }
+
+  async #inject(fault: Fault): Promise<void> {
+    const { warnings = [] } = (await this.#target.call({ method: 'chaos', params: fault })) as Injected
+    for (const warning of warnings) this.warnings.add(`${fault.action}: ${warning}`)
   }
 
   /** Rejects if it needs a pod and none runs. */

@@ -42,6 +42,12 @@ export class Performer {
     return this.harms.filter(harm => harm.answer !== undefined)
   }
 
+  /** The distinct warnings of its faults. */
+  get warnings(): readonly string[] {
+    const all = this.injections.flatMap(({ step, answer }) => answer.value?.warnings?.map(text => `${step.fault.action}: ${text}`) ?? [])
+    return [...new Set(all)]
+  }
+
   *perform(step: Single): Task<Judgement> {
     const harm = { step, atMs: this.#host.nowMs(), isOver: false }
     if (step.verb === 'drain' || step.verb === 'delete') this.harms.push(harm)

@@ -1,5 +1,6 @@
 // The result of an experiment, as `-o json` prints it and as text.
 
+import { warningLine } from '../../faults/index.js'
 import { folded, formatDuration } from '../../runtime/std/index.js'
 import { type ProbeReport, probeLines } from '../probe/index.js'
 import type { BoundProbe } from './experiment.js'
@@ -18,6 +19,8 @@ export interface Report {
   readonly checks: readonly Check[]
   readonly probes: readonly (ProbeReport & { readonly name: string })[]
   readonly notes: readonly string[]
+  /** What the run left untested, such as the part of its target that a fault did not reach. */
+  readonly warnings: readonly string[]
   readonly errors: readonly string[]
   /** The trace hash, which is the same for identical simulator runs. */
   readonly hash?: string
@@ -37,7 +40,7 @@ export interface Check {
 /** For an experiment that did not begin. */
 export const refusedReport = (given: Pick<Report, 'file' | 'host' | 'seed'>, why: string): Report => ({
   result: 'error',
-  ...{ ...given, question: '', answer: '', tookMs: 0, checks: [], probes: [], notes: [] },
+  ...{ ...given, question: '', answer: '', tookMs: 0, checks: [], probes: [], notes: [], warnings: [] },
   errors: why.split('\n')
 })
 
@@ -79,7 +82,9 @@ export function reportLines(report: Report, width: number): string[] {
   const failed = checks.filter(check => check.result === 'failed').length
   const verdict = { passed: 'passed', failed: `FAILED: ${failed} of ${checks.length} checks`, error: 'no verdict' }[result]
   const where = host === 'threads' ? `on threads, seed ${seed}` : `in the simulator, seed ${seed}, trace ${hash}`
-  const closing = [...report.notes, ...(result === 'passed' && answer !== '' ? [answer] : [])].flatMap(text => ['', folded(text, width)])
+  const closing = [...report.notes, ...(result === 'passed' && answer !== '' ? [answer] : []), ...report.warnings.map(warningLine)].flatMap(
+    text => ['', folded(text, width)]
+  )
   return [folded(question || file, width), ...sections, ...closing, '', `${verdict} after ${formatDuration(report.tookMs)} ${where}`]
 }
 

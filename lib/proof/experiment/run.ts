@@ -98,15 +98,29 @@ export class ExperimentRun {
   *#run(seed: number): Task<void> {
     const errors = [...(yield* this.#problemsOf(this.#play())), ...(yield* this.#problemsOf(this.#cleanUp(), false))]
     const { file, question, answer, guestNote } = this.#experiment
-    const { host, probers } = this.#crew
+    const { host, performer, probers } = this.#crew
     const notes = [...this.#idleRules(), ...(guestNote === undefined || this.#beganMs === undefined ? [] : [guestNote])]
     const probes = this.#beganMs === undefined ? [] : probers.map(({ probe, tally }) => ({ name: probe.name, ...tally.report() }))
     const bounds = probers.flatMap(({ probe }, at) =>
       boundChecks(probe, this.#experiment.lineOf(probe.path), errors.length > 0 ? undefined : probes[at])
     )
+    const warnings = performer.warnings
     const checks = [...this.checks, ...bounds]
     const result = errors.length > 0 ? 'error' : checks.some(check => check.result === 'failed') ? 'failed' : 'passed'
-    this.report = { result, file, question, answer, host: host.name, seed, tookMs: this.#elapsedMs(), checks, probes, notes, errors }
+    this.report = {
+      result,
+      file,
+      question,
+      answer,
+      host: host.name,
+      seed,
+      tookMs: this.#elapsedMs(),
+      checks,
+      probes,
+      notes,
+      warnings,
+      errors
+    }
   }
 
   *#problemsOf(task: Task<unknown>, isInterruptible = true): Task<string[]> {

@@ -146,7 +146,13 @@ function Run({ title, progress: { file, doing, checks, report }, stop, children 
       </ol>
       {isOver && report.probes.length > 0 && <pre>{report.probes.flatMap(probe => probeLines(probe.name, probe)).join('\n')}</pre>}
       {isOver && (
-        <p class="result soft">{[...report.notes, ...(report.hash ? [`Seed ${report.seed}, trace ${report.hash}.`] : [])].join('\n')}</p>
+        <p class="result soft">
+          {[
+            ...report.notes,
+            ...report.warnings.map(warning => `Warning: ${warning}`),
+            ...(report.hash ? [`Seed ${report.seed}, trace ${report.hash}.`] : [])
+          ].join('\n')}
+        </p>
       )}
     </section>
   )

@@ -1,7 +1,7 @@
 // The Faults view: lists the active faults with their hit counts and an End button, and has a form that injects any fault.
 
 import { useState } from 'preact/hooks'
-import { catalogue, type FaultKind, type FaultRecord, hitsInWords, namesOf } from '../../../../faults/index.js'
+import { catalogue, type FaultKind, type FaultRecord, hitsInWords, namesOf, warningLine } from '../../../../faults/index.js'
 import { counted } from '../../../../runtime/std/index.js'
 import { duration, isOutside, machineOf } from '../../../views/index.js'
 import { Form } from '../../fault-form.js'
@@ -56,7 +56,7 @@ function InForce({ play }: { readonly play: Play }) {
 }
 
 function Line({ play, record, nowMs }: { readonly play: Play; readonly record: FaultRecord; readonly nowMs: number }) {
-  const { id, text, targets, fault, untilMs, endedMs, hits, held = 0 } = record
+  const { id, text, targets, fault, untilMs, endedMs, hits, held = 0, warnings = [] } = record
   const lasts = endedMs === undefined
   const notes = [
     targets.some(target => !fault.targets.includes(target)) && `hit ${namesOf(targets)}`,
@@ -65,7 +65,8 @@ function Line({ play, record, nowMs }: { readonly play: Play; readonly record: F
     lasts &&
       (untilMs === undefined
         ? 'lasts until you end it'
-        : `ends in ${duration(Math.max(1, Math.ceil((untilMs - nowMs) / 1000)) * 1_000_000)}`)
+        : `ends in ${duration(Math.max(1, Math.ceil((untilMs - nowMs) / 1000)) * 1_000_000)}`),
+    ...warnings.map(warningLine)
   ]
   // The list is of now, so its buttons do not act at an earlier moment that is looked at.
   const mend = (action: 'heal' | 'release'): void => {

@@ -1,0 +1,8 @@
+// The clock faults change the time that actors see. Programs that ask the operating system for the time are not affected.
+
+import type { Aimed } from '../kind.js'
+import type { Topology } from '../targets/topology.js'
+import { runtimeWarnings } from '../warnings.js'
+
+export const clockWarnings = ({ hit }: Aimed, topology: Topology): string[] =>
+  runtimeWarnings(hit, topology, ['runc', 'module', 'program'], containers => `the clock and timers of ${containers} keep the true time`)

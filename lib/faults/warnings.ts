@@ -1,0 +1,58 @@
+// A warning names the part of its target that a fault does not reach. Each kind of fault declares its own, and this file adds those that
+// follow from the target alone. They are computed once, when the fault begins, and every report of the fault repeats them.
+
+import type { Aimed, FaultKind, Hit } from './kind.js'
+import { isMeant, keyOf } from './targets/pods.js'
+import { parseTarget } from './targets/syntax.js'
+import type { PodInfo, RuntimeName, Topology } from './targets/topology.js'
+import { namesOf } from './words.js'
+
+export function warningsOf(kind: FaultKind, aimed: Aimed, topology: Topology): string[] {
+  return [...(kind.warnings?.(aimed, topology) ?? []), ...foreignPodWarnings(aimed, topology), ...foreignNodeWarnings(aimed, topology)]
+}
+
+export const warningLine = (warning: string): string => `warning: ${warning}`
+
+/** One line for each distinct warning of these faults. */
+export const warningLines = (faults: readonly { readonly warnings?: readonly string[] }[]): string[] =>
+  [...new Set(faults.flatMap(({ warnings = [] }) => warnings))].map(warningLine)
+
+const runtimeNouns: Readonly<Record<RuntimeName, string>> = {
+  'stand-in': 'stand-ins',
+  module: 'JS modules',
+  program: 'your own programs',
+  runc: 'real containers',
+  simulated: 'simulated containers'
+}
+
+/**
+ * Returns a warning about those of the `missed` runtimes that the cluster has, if the fault hits a node or a pod. It does not depend on the
+ * pods that run now: more may start while the fault lasts, and a fault must also work while the API is down.
+ */
+export function runtimeWarnings(
+  hit: Hit,
+  { machines, runtimes = [] }: Topology,
+  missed: readonly RuntimeName[],
+  describe: (containers: string) => string
+): string[] {
+  const names = new Set([...hit.machines, ...hit.sides.flat(), ...hit.parts.map(({ name }) => name)])
+  const hitsPods = hit.selections.length > 0 || machines.some(({ name, isNode }) => isNode && names.has(name))
+  const nouns = missed.filter(runtime => runtimes.includes(runtime)).map(runtime => runtimeNouns[runtime])
+  return hitsPods && nouns.length > 0 ? [describe(nouns.join(', ').replace(/, ([^,]+)$/, ' and $1'))] : []
+}
+
+export const podWarnings = (missed: readonly PodInfo[], reason: string): string[] =>
+  missed.length === 0 ? [] : [`the fault misses pods that ${reason}: ${namesOf(missed.map(keyOf))}`]
+
+function foreignPodWarnings({ fault }: Aimed, { pods }: Topology): string[] {
+  const foreign = pods.filter(({ isForeign }) => isForeign === true)
+  if (foreign.length === 0 || fault.pick !== undefined) return []
+  const terms = fault.targets.map(parseTarget).flatMap(target => (target.of === 'pods' ? target.pods : []))
+  const matched = foreign.filter(pod => terms.some(term => isMeant(term, pod)))
+  return podWarnings(matched, 'run outside this process')
+}
+
+function foreignNodeWarnings({ hit }: Aimed, { foreign = [] }: Topology): string[] {
+  const names = hit.sides.flat().filter(name => foreign.some(node => node.name === name))
+  return names.length === 0 ? [] : [`only the link to the API is cut: the pods of ${namesOf(names)} go on, and other machines reach them`]
+}

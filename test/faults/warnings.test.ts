@@ -1,0 +1,63 @@
+// A fault reports the parts of its target that it does not reach.
+
+import t from 'tap'
+import { NotingHost, topology } from './cluster.js'
+
+const [first, second] = topology.pods
+const withSecondPod = change => ({ pods: [first, { ...second, ...change }] })
+const container = change => ({ containers: [{ ...second.containers[0], ...change }] })
+const skew = { action: 'skew', targets: ['worker-1'], by: '1h' }
+const web = { targets: ['pod/app=web'] }
+
+const cases: [string, object, object, string?][] = [
+  ['skew reaches stand-ins', skew, { runtimes: ['stand-in'] }],
+  ['a control plane machine has no containers to miss', { ...skew, targets: ['control-0'] }, { runtimes: ['runc'] }],
+  [
+    'skew misses every program that asks the kernel',
+    skew,
+    { runtimes: ['runc', 'program', 'module'] },
+    'the clock and timers of real containers, JS modules and your own programs keep the true time'
+  ],
+  [
+    'a power loss misses volumes',
+    { action: 'kill', targets: ['worker-1'], power: true },
+    { runtimes: ['runc'] },
+    'the volumes of real containers lose no unsynced data'
+  ],
+  [
+    'kill names the pods that are not running',
+    { action: 'kill', ...web, container: 'c' },
+    withSecondPod(container({ isRunning: false })),
+    'the fault misses pods that do not run the container c: pod/default/web-1'
+  ],
+  [
+    'crash names the pods that lack the container',
+    { action: 'crash', ...web, container: 'c' },
+    withSecondPod(container({ name: 'd' })),
+    'the fault misses pods that have no container c: pod/default/web-1'
+  ],
+  [
+    'fail-probe names the pods that lack the probe',
+    { action: 'fail-probe', ...web },
+    withSecondPod(container({ probes: ['readiness'] })),
+    'the fault misses pods that have no readiness probe: pod/default/web-0'
+  ],
+  [
+    'a label misses the pods of real nodes',
+    { action: 'crash', ...web },
+    withSecondPod({ isForeign: true }),
+    'the fault misses pods that run outside this process: pod/default/web-1'
+  ]
+]
+
+for (const [title, fault, cluster, warning] of cases)
+  t.test(title, async t => {
+    const host = new NotingHost()
+    host.seen = { ...topology, ...cluster }
+    const records = []
+    host.injector.listen(({ record }) => records.push(record))
+    const { done, warnings } = host.inject(fault)
+    t.strictSame(warnings, warning && [warning])
+    t.strictSame(records[0].warnings, warnings)
+    t.equal(/^warning: (.*)$/m.exec(done)?.[1], warning)
+  })
