@@ -14,6 +14,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   nodes: async () => (await import('./nodes.js')).nodes,
   envtest: async () => (await import('./envtest.js')).envtest,
   containers: async () => (await import('./containers.js')).containers,
+  'slow-link': async () => (await import('./slow-link.js')).slowLink,
   rollout: async () => (await import('./rollout.js')).rollout,
   decisions: async () => (await import('./decisions.js')).decisions,
   binding: async () => (await import('./binding.js')).binding,

@@ -1,11 +1,12 @@
 // Cluster process: a cluster as a user starts it, by the real command in a process of its own.
 
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
 import { callControl, controlSocketPath } from '../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../lib/kubernetes/health/index.js'
 import { processorMs } from './processor.js'
@@ -65,6 +66,11 @@ export class ClusterProcess {
 
   status(): Promise<ClusterStatus> {
     return this.#control('status', {}) as Promise<ClusterStatus>
+  }
+
+  /** Runs a `kabuki` command against this cluster, and returns its output. */
+  async command(...words: readonly string[]): Promise<string> {
+    return (await promisify(execFile)(process.execPath, [ownCommand, ...words, '--data-dir', this.dataDir])).stdout
   }
 
   async kill(target: string, options: { readonly stayDown?: boolean } = {}): Promise<void> {

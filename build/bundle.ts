@@ -76,6 +76,7 @@ export async function bundle(): Promise<void> {
       { in: `${root}lib/cluster/worker-main.js`, out: 'worker-main' },
       ...['cluster', 'outer', 'janitor'].map(name => ({ in: `${root}bin/${name}-process.js`, out: `${name}-process` })),
       { in: `${root}lib/testing/clock/node-preload.js`, out: 'clock-preload' },
+      { in: `${root}lib/containers/pod-network/node/tunnel-worker.js`, out: 'tunnel-worker' },
       // A machine of `kabuki run`.
       { in: `${root}lib/system/threads/system-worker.js`, out: 'system-worker' },
       // What a pool of threads runs for `kabuki sim`.

@@ -270,7 +270,7 @@ t.test('a slow link delays packets on every path, also those of open connections
   const paths = (waitMs: number) =>
     all(
       a.ask(at.b, 80, waitMs),
-      a.flow(at.b, 80, waitMs, 5_001),
+      a.flow(at.b, 80, waitMs, 65_501),
       ...[at.b, at.standIn, vip].flatMap(host => [a.dial(host, 80, waitMs), a.send(host, 80, waitMs)])
     )
   await between({ delayMs: 5, jitterMs: 5, reorder: 0.5 })
@@ -285,6 +285,17 @@ t.test('a slow link delays packets on every path, also those of open connections
     t.strictSame(await all(held, rest), [at.a, at.a], 'healing delivers what was held')
     await a.ask(at.b, 80, neverMs, '')
   }
+})
+
+t.test('a slow link carries large packets while the main thread is blocked', async t => {
+  await between({ delayMs: 1 })
+  const upload = `net.connect(80, '${at.b}').end(crypto.randomBytes(5e6 + 1)).resume().on('end', () => console.log('delivered'))`
+  const packets = (): number => JSON.parse(sh('ip -json -stats link show podtunnel'))[0].stats64.tx.packets
+  const before = packets()
+  t.equal(sh(`timeout 60 nsenter -t ${a.pid} -n "${process.execPath}" -e "${upload}"`), 'delivered\n')
+  const count = packets() - before
+  t.ok(count > 70 && count < 2_000, `${count} packets passed the tunnel`)
+  await link({})
 })
 
 t.test('many Services and endpoints take several transactions', async t => {

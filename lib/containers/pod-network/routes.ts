@@ -25,8 +25,10 @@ const podTable = 20
 /** A packet with this mark is routed to `lo`, and dropped there. By then, connection tracking has recorded it. */
 export const lostMark = 0x20000
 const lostTable = 31
+/** The tunnel's cost is per packet, so large packets keep a delayed link fast. With its headers, one must fit into a UDP datagram. */
+const mtuBytes = 65_000
 // With one address at both ends a veth needs no ARP, whose table is small and shared by the whole machine.
-export const linkOptions = 'address ee:ee:ee:ee:ee:ee arp off'
+export const linkOptions = `address ee:ee:ee:ee:ee:ee arp off mtu ${mtuBytes}`
 const linkLocal = '169.254.0.0/16' // Where a cloud hands out the credentials of its machine.
 
 /** By their path under /proc/sys/net. */

@@ -99,9 +99,13 @@ export function keepaliveFrame(from: SocketAddress, to: SocketAddress): Uint8Arr
   return frame
 }
 
+/** Adds four bytes at a time, which gives the same checksum as two (RFC 1071, section 2). */
 function sumOf(bytes: Uint8Array, start: number, end: number): number {
+  const view = viewOf(bytes)
   let sum = 0
-  for (let at = start; at < end; at += 2) sum += ((bytes[at] as number) << 8) + (bytes[at + 1] ?? 0)
+  let at = start
+  for (; at + 4 <= end; at += 4) sum += view.getUint32(at)
+  for (; at < end; at += 2) sum += ((bytes[at] as number) << 8) + (bytes[at + 1] ?? 0)
   return sum
 }
 

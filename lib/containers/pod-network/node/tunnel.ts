@@ -1,91 +1,64 @@
-// This process's end of the tunnel (../tunnel.ts). It delays, duplicates and reorders the packets of real pods.
+// Sets up the tunnel (../tunnel.ts), and controls the worker thread that holds its packets (tunnel-worker.ts).
 
-import * as dgram from 'node:dgram'
 import { once } from 'node:events'
 import * as fs from 'node:fs'
-import { drawArrivals, type LinkCondition } from '../../../runtime/actor/index.js'
-import { DelayLine } from '../../../runtime/threads/index.js'
-import {
-  isTcp,
-  sealFrame,
-  tagOf,
-  tunnelDevice,
-  tunnelRemote,
-  tunnelRemoval,
-  tunnelRoutes,
-  tunnelRules,
-  tunnelSocket,
-  tunnelSysctls
-} from '../index.js'
+import { Worker } from 'node:worker_threads'
+import type { LinkCondition } from '../../../runtime/actor/index.js'
+import { withoutPreloads } from '../../../runtime/threads/index.js'
+import { tunnelRemote, tunnelRemoval, tunnelRoutes, tunnelRules, tunnelSysctls } from '../index.js'
 import { feed, loadRules } from './cluster-network.js'
+import type { TunnelCommand } from './tunnel-worker.js'
 
-/** Further packets are dropped, as by a router whose queue is full. */
-const waitingPacketsMax = 32_768
-/** The system may grant less. */
-const receiveBufferBytes = 8 << 20
 const tagsMax = 0xffff
 
-interface Delay {
-  readonly key: string
-  readonly link: LinkCondition
-  readonly line: DelayLine<Uint8Array>
-}
-
 export class Tunnel {
-  readonly #socket: dgram.Socket
-  readonly #delays = new Map<number, Delay>()
-  #waiting = 0
+  readonly #worker: Worker
+  /** The condition of each tag, as JSON. */
+  readonly #conditions = new Map<number, string>()
   #lastTag = 0
 
   /** Rejects with the error output of `ip` or `nft`, and can then be tried again. */
   static async open(): Promise<Tunnel> {
-    const socket = dgram.createSocket({ type: 'udp4', recvBufferSize: receiveBufferBytes }).unref()
+    const worker = new Worker(new URL('./tunnel-worker.js', import.meta.url), { name: 'tunnel', ...withoutPreloads() })
     try {
-      await once(socket.bind(tunnelSocket), 'listening')
+      await once(worker, 'message')
+      worker.unref()
       await loadRules(tunnelRules)
       await feed('ip -batch -', tunnelRoutes)
       await feed('bridge -batch -', tunnelRemote)
       for (const [name, value] of Object.entries(tunnelSysctls)) fs.writeFileSync(`/proc/sys/net/${name}`, value)
-      return new Tunnel(socket)
+      return new Tunnel(worker)
     } catch (error) {
-      socket.close()
-      await feed(`${tunnelRemoval}; true`, '')
+      await Promise.all([worker.terminate(), feed(`${tunnelRemoval}; true`, '')])
       throw error
     }
   }
 
-  private constructor(socket: dgram.Socket) {
-    this.#socket = socket.on('error', () => undefined).on('message', frame => this.#carry(frame))
+  private constructor(worker: Worker) {
+    this.#worker = worker
   }
 
   /** Returns the tag with which the kernel must mark the packets that are to get this delay. */
   tagFor(link: LinkCondition): number {
-    const key = JSON.stringify(link)
-    for (const [tag, delay] of this.#delays) if (delay.key === key) return tag
+    const wanted = JSON.stringify(link)
+    for (const [tag, condition] of this.#conditions) if (condition === wanted) return tag
     do this.#lastTag = (this.#lastTag % tagsMax) + 1
-    while (this.#delays.has(this.#lastTag))
-    const line = new DelayLine<Uint8Array>(frame => {
-      this.#waiting--
-      this.send(frame)
-    })
-    this.#delays.set(this.#lastTag, { key, link, line })
+    while (this.#conditions.has(this.#lastTag))
+    this.#conditions.set(this.#lastTag, wanted)
+    this.#post({ type: 'add', tag: this.#lastTag, link })
     return this.#lastTag
   }
 
   /** Forgets all other tags. Their packets arrive within a second. */
   retain(tags: ReadonlySet<number>): void {
-    for (const [tag, { line }] of this.#delays) if (!tags.has(tag) && this.#delays.delete(tag)) line.hurry(0)
+    for (const tag of this.#conditions.keys()) if (!tags.has(tag) && this.#conditions.delete(tag)) this.#post({ type: 'remove', tag })
   }
 
   send(frame: Uint8Array): void {
-    this.#socket.send(frame, tunnelDevice.port, tunnelDevice.address)
+    this.#post({ type: 'send', frame })
   }
 
-  #carry(frame: Uint8Array): void {
-    const delay = this.#delays.get(tagOf(frame))
-    sealFrame(frame)
-    if (delay === undefined) return this.send(frame)
-    for (const { delayMs, isInOrder } of drawArrivals(delay.link, Math.random))
-      if (this.#waiting < waitingPacketsMax && delay.line.send(frame, delayMs, isInOrder && isTcp(frame))) this.#waiting++
+  #post(command: TunnelCommand): void {
+    this.#worker.postMessage(command)
   }
 }

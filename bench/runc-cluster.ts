@@ -1,0 +1,28 @@
+// A cluster with real containers, and a registry of test images. The user's image cache is left alone.
+
+import * as fs from 'node:fs'
+import * as os from 'node:os'
+import * as path from 'node:path'
+import { type Registry, startRegistry } from '../build/images/registry.js'
+import { folderOf } from '../build/lab/index.js'
+import { ClusterProcess, ownCommand } from './cluster-process.js'
+
+export async function withRuncCluster<R>(
+  options: readonly string[],
+  use: (cluster: ClusterProcess, registry: Registry) => Promise<R>
+): Promise<R> {
+  const PATH = [process.env.PATH, folderOf('runc', 'runc', 'usr/sbin')].join(path.delimiter)
+  const registry = await startRegistry(['busybox', 'nginx'])
+  const cache = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-cache-'))
+  try {
+    const cluster = await ClusterProcess.startBy(ownCommand, ['--runtime', 'runc', ...options], {
+      ...process.env,
+      PATH,
+      XDG_CACHE_HOME: cache
+    })
+    return await use(cluster, registry).finally(() => cluster.stop())
+  } finally {
+    await registry.stop()
+    fs.rmSync(cache, { recursive: true, force: true })
+  }
+}
