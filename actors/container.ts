@@ -34,6 +34,7 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
     started: (ctx, state) => state.started(() => ctx.defer()),
     stop: (_ctx, state, { signal }) => state.stop(signal),
     crash: (_ctx, state, { exitCode }) => state.crash(exitCode),
+    setPaused: (_ctx, state, { isPaused }) => state.setPaused(isPaused),
     *exec(_ctx, state, command) {
       if (!state.isRunning) return notRunning(state)
       const host = state.hostProgram?.commands
@@ -71,8 +72,8 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
     httpClosed: () => undefined,
     httpStalled: (ctx, _state, { id }) => ctx.tell(ctx.port(httpPort), 'abort', { ids: [id] }),
     connection: (_ctx, { ports }, { transport, listener }) => ({ endpoints: ports.behind(transport, listener) }),
-    heard: (_ctx, { programs }, piece) => programs.heard(piece),
-    grpcCall: (_ctx, { programs }, call) => programs.grpc(call),
+    heard: (ctx, state, piece) => state.heard(piece, () => ctx.defer()),
+    grpcCall: (_ctx, state, call) => state.grpc(call),
     grpcMessage: ignored,
     grpcHalfClosed: ignored,
     grpcClosed: ignored,

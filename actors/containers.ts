@@ -2,6 +2,7 @@
 // told. It is to a kubelet what containerd is, and outlives it.
 
 import { findModule, type ModuleImage, programScheme } from '../lib/containers/images/index.js'
+import { modulePort } from '../lib/containers/module/index.js'
 import { refusalToRun } from '../lib/containers/program/index.js'
 import { reportedConfig } from '../lib/containers/runtime/index.js'
 import { shellPort } from '../lib/containers/shell/index.js'
@@ -24,6 +25,7 @@ import {
   type Flow,
   machineOf,
   type Outcome,
+  passOn,
   type Ref,
   type Refusal,
   refuse
@@ -42,11 +44,13 @@ export interface ContainersArgs {
 interface ContainersState {
   args: ContainersArgs // Its images change while it runs.
   readonly known: Map<string, ContainerReport> // By address.
+  readonly threads: Map<string, 'running' | 'paused'> // The containers that have their own thread, by address.
   readonly removed: Set<string> // Addresses that are to be gone when they die.
   readonly volumes: Map<string, Set<string>> // Names of those that go with their pod, by its uid.
 }
 
 const startTimeoutMs = 25_000
+const pauseTimeoutMs = 4_000
 const volumeTimeoutMs = 10_000
 const containersMax = 2_000
 
@@ -55,7 +59,7 @@ export const containers: Actor<ContainersProtocol & Revisable<ContainersArgs>, C
   ports: container.ports as NonNullable<typeof container.ports>, // Its children run in its thread, and a thread loads ports for who is started in it.
   init(ctx, args) {
     if (args.dns !== undefined) ctx.tell(args.dns.supervisor, 'need', { address: args.dns.actor })
-    return { args, known: new Map(), removed: new Set(), volumes: new Map() }
+    return { args, known: new Map(), removed: new Set(), threads: new Map(), volumes: new Map() }
   },
   on: {
     start: (ctx, state, config) => start(ctx, state, config),
@@ -64,16 +68,20 @@ export const containers: Actor<ContainersProtocol & Revisable<ContainersArgs>, C
       return {}
     },
     list: (_ctx, { known }) => [...known.values()],
+    setPaused: (ctx, state, { id, isPaused }) => setPaused(ctx, state, containerAddress(machineOf(ctx.self), id), isPaused),
+    resumeThread: (ctx, state, { id }) => resumeThread(ctx, state, containerAddress(machineOf(ctx.self), id)),
     remove(ctx, state, { id }) {
       const address = containerAddress(machineOf(ctx.self), id)
       if (!state.known.delete(address)) return
       state.removed.add(address)
       ctx.stopActor(address, 'removed')
+      resumeThread(ctx, state, address)
       forgetVolumes(ctx, state)
     },
-    exited(ctx, { known }, report) {
+    exited(ctx, state, report) {
       const address = containerAddress(machineOf(ctx.self), report.config.id)
-      if (known.has(address)) known.set(address, report)
+      if (state.known.has(address)) state.known.set(address, report)
+      resumeThread(ctx, state, address)
     },
     *openVolume(ctx, _state, volume) {
       const opened = yield* ask(ctx.port(shellPort), startTimeoutMs, 'openVolume', shellVolume(volume, false))
@@ -113,6 +121,7 @@ export const containers: Actor<ContainersProtocol & Revisable<ContainersArgs>, C
     }
   },
   down(ctx, state, actor, reason) {
+    state.threads.delete(actor)
     const report = state.known.get(actor)
     if (state.removed.delete(actor) || report === undefined || report.phase === 'exited') return
     // It failed, or its thread did: nobody else tells of it.
@@ -143,6 +152,7 @@ function* start(ctx: Context<ContainersProtocol>, state: ContainersState, config
     state.known.delete(address)
     return refuse('unfit', program)
   }
+  if (options !== undefined) state.threads.set(address, 'running')
   ctx.spawn(name, container, { ...args, program }, options)
   const started: Outcome<ContainerReport> = yield* ask(address, startTimeoutMs, 'started')
   if (!started.ok) {
@@ -153,6 +163,32 @@ function* start(ctx: Context<ContainersProtocol>, state: ContainersState, config
   }
   if (state.known.get(address)?.phase === 'running') state.known.set(address, started.value)
   return started.value
+}
+
+/** A module's code can be frozen only with its whole thread, which includes the container's actor. */
+function* setPaused(
+  ctx: Context<ContainersProtocol>,
+  state: ContainersState,
+  address: Ref<ContainerProtocol>,
+  isPaused: boolean
+): Flow<Refusal | undefined> {
+  const { known, threads } = state
+  if (!isPaused) resumeThread(ctx, state, address)
+  const report = known.get(address)
+  if (report?.phase !== 'running' || threads.get(address) === 'paused') return undefined
+  known.set(address, { ...report, isPaused })
+  const told = yield* ask(address, pauseTimeoutMs, 'setPaused', { isPaused })
+  if (!told.ok) return passOn(told.error)
+  if (known.get(address)?.isPaused !== true || !threads.has(address)) return undefined
+  threads.set(address, 'paused')
+  const frozen = yield* ask(ctx.port(modulePort), pauseTimeoutMs, 'setThreadPaused', { address, isPaused: true })
+  return frozen.ok ? undefined : passOn(frozen.error)
+}
+
+function resumeThread(ctx: Context<ContainersProtocol>, { threads }: ContainersState, address: string): void {
+  if (threads.get(address) !== 'paused') return
+  threads.set(address, 'running')
+  ctx.tell(ctx.port(modulePort), 'setThreadPaused', { address, isPaused: false })
 }
 
 /** Undefined: its image is no program of the host. A text says why it cannot start. */

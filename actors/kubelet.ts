@@ -31,6 +31,7 @@ import {
   type ContainerRuntime,
   containersOf,
   Evictor,
+  type ExecQuery,
   type ExecResult,
   isMirror,
   KubeletPlugins,
@@ -39,6 +40,7 @@ import {
   kubeletPort,
   type LogKeeper,
   type LogOptions,
+  type LogQuery,
   listenAsKubelet,
   logRun,
   NodeAgent,
@@ -52,6 +54,7 @@ import {
   PodAddresses,
   type PodFault,
   PodFaults,
+  type PodQuery,
   type PodWorker,
   PodWorkers,
   quickPace,
@@ -97,22 +100,6 @@ export interface KubeletArgs extends NodeArgs, StaticPodsOptions, Partial<NodePa
   readonly faults?: readonly PodFault[]
 }
 
-export interface LogQuery extends LogOptions {
-  readonly namespace: string
-  readonly pod: string
-  readonly container: string
-  readonly previous?: boolean
-}
-
-export interface ExecQuery {
-  readonly namespace: string
-  readonly pod: string
-  readonly container: string
-  readonly argv: readonly string[]
-  readonly stdin?: Uint8Array
-  readonly timeoutMs: number
-}
-
 export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner, Breakable<readonly PodFault[]>, Revisable<KubeletArgs> {
   /** A container's log as pods/log sends it. Refused `not found` (no such pod here), `bad request` (no such run, or it has not begun). */
   logs(query: LogQuery): Stream<Uint8Array>
@@ -123,7 +110,9 @@ export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner, 
   /** The machine is about to be turned off: pods end, in that order. True: they have. Asked again until then; without `graces` it stays on after all. */
   shutDown(how: { readonly graces: readonly ShutdownGrace[] | undefined }): boolean
   /** Kills the pod's containers that run, or one of them, and answers their names. Refused `not found` (no such pod here). */
-  killPod(pod: { readonly namespace: string; readonly name: string; readonly container?: string }): readonly string[]
+  killPod(pod: PodQuery): readonly string[]
+  /** Whether the runtime has paused those containers, or none of them is running. */
+  isPodPaused(pod: PodQuery): boolean
   /** One command, without a terminal, to its end. */
   exec(command: ExecQuery): ExecResult
 }
@@ -226,6 +215,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     },
     killPod: (_ctx, { workers }, { namespace, name, container }) =>
       workers.find(namespace, name)?.containers.kill(container) ?? notHere(name),
+    isPodPaused: (_ctx, { workers }, pod) => workers.find(pod.namespace, pod.name)?.containers.arePaused(pod.container) ?? true,
     grpcCall: (_ctx, { plugins }, call) => plugins?.called(call),
     grpcMessage: () => undefined, // All calls have one message.
     grpcHalfClosed: () => undefined,

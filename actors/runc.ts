@@ -101,6 +101,13 @@ export const runc: Actor<Protocol, Record<never, never>, RuncState> = {
       return later
     },
     list: (_ctx, { known }) => [...known.values()],
+    setPaused(ctx, { known }, container) {
+      const address = addressOf(ctx, container.id)
+      const report = known.get(address)
+      if (report?.phase !== 'running') return undefined
+      known.set(address, { ...report, isPaused: container.isPaused })
+      return ofPort(ctx, 'setPaused', container)
+    },
     remove: (ctx, state, { id }) => remove(ctx, state, id),
 
     changed: (ctx, state, report) => note(ctx, state, report),

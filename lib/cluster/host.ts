@@ -103,6 +103,7 @@ function releasedServices(services: PortServices): ReleasedServices {
     log: (address, event, fields) => services.log(address, event, fields),
     directory: {
       publish: (name, value) => directory.publish(name, value),
+      setChildPaused: (address, isPaused) => directory.setChildPaused(address, isPaused),
       recollect: progress => directory.recollect(progress),
       fence: firewall => setFirewall(directory, firewall)
     },

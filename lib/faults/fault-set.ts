@@ -49,7 +49,7 @@ export class FaultSet {
   /** The earlier faults that hold one of the same actors, or are of the same kind and hit one of the same units. */
   beneath(later: InForce): InForce[] {
     const placesOf = ({ hit, holds, fault }: InForce): string[] =>
-      holds ? hit.held.map(({ address }) => address) : unitsOf(hit).map(unit => `${fault.action} ${unit}`)
+      holds && hit.selections.length === 0 ? hit.held.map(({ address }) => address) : unitsOf(hit).map(unit => `${fault.action} ${unit}`)
     const places = new Set(placesOf(later))
     return this.all.filter(one => one !== later && placesOf(one).some(place => places.has(place)))
   }

@@ -15,12 +15,7 @@ export type Act =
       readonly stayDown: boolean
       readonly forMs?: number | undefined
     }
-  /** Its node's kubelet sends SIGKILL to its containers. */
-  | {
-      readonly act: 'killPod'
-      readonly node: string
-      readonly pod: { readonly namespace: string; readonly name: string; readonly container?: string }
-    }
+  | PodAct
   /** Damages what that member of the store has saved. */
   | { readonly act: 'corrupt'; readonly member: string }
   /** Releases the requests that this API rule holds, or that all rules hold. */
@@ -29,6 +24,13 @@ export type Act =
   | { readonly act: 'pause'; readonly target: string }
   /** Kills the machine and removes its instance. */
   | { readonly act: 'terminate'; readonly machine: string; readonly forMs?: number | undefined }
+
+/** `killPod` has the node's kubelet send SIGKILL to the containers. `pausePod` waits until the conditions have paused them. */
+export interface PodAct {
+  readonly act: 'killPod' | 'pausePod'
+  readonly node: string
+  readonly pod: { readonly namespace: string; readonly name: string; readonly container?: string }
+}
 
 /** An act that needs a running target to have its full effect. */
 export const needsRunning = (act: Act): act is Extract<Act, { readonly act: 'kill' | 'pause' }> =>

@@ -5,7 +5,7 @@ export { type Conditions, noConditions } from './conditions.js'
 export { electionMsMax, type FaultBase, FaultError, type FieldPath, NobodyLeads } from './fault.js'
 export { optionsOf, slotsOf } from './form.js'
 export { formatFault, sentenceOf } from './format-fault.js'
-export { type Act, type FaultHost, type Hits, needsRunning } from './host.js'
+export { type Act, type FaultHost, type Hits, needsRunning, type PodAct } from './host.js'
 export { type FaultEvent, type Injected, Injector } from './injector.js'
 export type { Aimed, FaultKind, Takes } from './kind.js'
 export { downMsOf } from './kinds/kill.js'
@@ -21,7 +21,7 @@ export {
   pausesOf,
   supervisorOrders
 } from './part-conditions.js'
-export { killPod } from './pod-kill.js'
+export { performOnPod } from './pod-acts.js'
 export { readFault } from './read-fault.js'
 export { type FaultList, type FaultRecord, hitsInWords } from './record.js'
 export { apiserversOf, RuleCounter, ruleCounterAddress } from './rule-counter.js'

@@ -39,7 +39,7 @@ export function plainMending({ action, targets, all }: Fault, inForce: readonly 
   const named = inForce.find(({ id }) => id === first && second === undefined)
   if (named !== undefined) return ending([named])
   const target = parseTarget(first)
-  return target.of === 'pods' ? podsMending(first, target.pods, inForce) : undefined
+  return target.of === 'pods' ? podsMending(action, first, target.pods, inForce) : undefined
 }
 
 /** Throws a FaultError. */
@@ -112,10 +112,13 @@ function releasing(rule: string | undefined, inForce: readonly InForce[]): Mendi
 }
 
 /** A fault on a label cannot spare one of its pods: it ends whole. */
-function podsMending(text: string, terms: readonly PodTerm[], inForce: readonly InForce[]): Mending {
+function podsMending(action: string, text: string, terms: readonly PodTerm[], inForce: readonly InForce[]): Mending {
   const keys = new Set(terms.map(term => keyOf(selectionOf(term))))
   const podsOf = ({ hit }: InForce) => hit.pods.filter(pod => terms.some(term => isMeant(term, pod)))
-  const found = inForce.filter(one => podsOf(one).length > 0 || unitsOf(one.hit).some(unit => keys.has(unit)))
+  const onPods = inForce.filter(one => podsOf(one).length > 0 || unitsOf(one.hit).some(unit => keys.has(unit)))
+  // `resume` leaves the other faults of a paused pod active.
+  const isResumed = action === 'resume' && onPods.some(({ holds }) => holds)
+  const found = isResumed ? onPods.filter(({ holds }) => holds) : onPods
   if (found.length === 0) {
     const others = inForce.length === 0 ? '' : `: the active faults are ${namesOf(inForce.map(({ id }) => id))}`
     throw new FaultError(`no fault is active on ${text}${others}`, ['targets', 0])
@@ -123,5 +126,7 @@ function podsMending(text: string, terms: readonly PodTerm[], inForce: readonly 
   const ends = found.filter(({ hit }) => hit.selections.some(({ selector }) => selector !== undefined))
   const pods = [...new Map(found.flatMap(podsOf).map(pod => [keyOf(pod), pod])).values()]
   const hit = { ...noHit, pods, selections: terms.map(selectionOf) }
-  return { ...nothing, ends, hit, restOf: healing([...keys, ...pods.map(keyOf)]), done: `healed ${text}` }
+  const units = new Set([...keys, ...pods.map(keyOf)])
+  const restOf = (one: InForce): Hit => (found.includes(one) ? withoutUnits(one.hit, units) : one.hit)
+  return { ...nothing, ends, hit, restOf, done: `${isResumed ? 'resumed' : 'healed'} ${text}` }
 }

@@ -37,6 +37,19 @@ t.test('a label stays a label, and a glob becomes names', async t => {
   t.strictSame([host.conditions.pods, host.ids], [[], []])
 })
 
+t.test('resume ends the pause of a pod and no other fault, and heal ends both', async t => {
+  const host = new NotingHost()
+  host.inject({ action: 'pause', targets: ['pod/web-*'], container: 'c' })
+  host.inject({ action: 'fail-pull', targets: ['pod/web-0'] })
+  host.inject({ action: 'resume', targets: ['pod/web-0'] })
+  t.strictSame(host.conditions.pods, [
+    { effect: 'pause', pods: { namespace: 'default', names: ['web-1'] }, container: 'c' },
+    { effect: 'pull', pods: { namespace: 'default', names: ['web-0'] } }
+  ])
+  host.inject({ action: 'heal', targets: ['pod/web-*'] })
+  t.strictSame(host.ids, [])
+})
+
 t.test('what cannot have its effect is refused', async t => {
   const waiting = { name: 'c', probes: ['liveness'] as const, isInit: false, isRunning: false }
   const rows: [Partial<PodInfo>, object, RegExp][] = [
@@ -46,6 +59,8 @@ t.test('what cannot have its effect is refused', async t => {
     [{ hasEnded: true }, { action: 'crash' }, /has terminated/],
     [{ containers: [waiting] }, { action: 'kill' }, /^pod\/web-0 is not running/],
     [{ node: 'worker-4' }, { action: 'kill' }, /^the kubelet of worker-4 is not running/],
+    [{ node: 'worker-4' }, { action: 'pause' }, /^the kubelet of worker-4 is not running, so it cannot pause/],
+    [{}, { action: 'pause', targets: ['worker-1'], container: 'c' }, /^--container applies to pods/],
     [{}, { action: 'kill', power: true }, /has no power of its own/],
     [{}, { action: 'kill', stayDown: true }, /cannot be kept down/],
     [{}, { action: 'kill', targets: ['worker-1'], container: 'c' }, /^--container applies to pods/],

@@ -109,6 +109,7 @@ export class PortHarness implements Shell, PortServices {
 
   readonly directory = {
     publish: async (name: string, value: unknown) => void this.published.set(name, value),
+    setChildPaused: () => Promise.reject(new Error('no threads')),
     recollect: () => Promise.reject(new Error('no trace'))
   }
 

@@ -20,7 +20,7 @@ import { wipeDisk } from '../data-dir.js'
 import { ApiRules } from './api-rules.js'
 import { corrupt, imposeDisks } from './disk-faults.js'
 import { setLinks, stoppedNodes } from './links.js'
-import { imposePods, killContainers } from './pod-faults.js'
+import { actOnPod, imposePods } from './pod-faults.js'
 import { Survey } from './survey.js'
 
 export class ClusterHost extends ThreadsHost {
@@ -80,7 +80,8 @@ export class ClusterHost extends ThreadsHost {
       case 'pause':
         return super.perform(act)
       case 'killPod':
-        return killContainers(this.#cluster.runtime, act)
+      case 'pausePod':
+        return actOnPod(this.#cluster.runtime, act)
       case 'corrupt':
         return corrupt(this.#cluster.runtime, act.member)
       case 'letGo':

@@ -1,6 +1,6 @@
 // Sends pod faults to the kubelets through their supervisors, which apply them again after a restart.
 
-import { type Act, type Conditions, killPod } from '../../faults/index.js'
+import { type Conditions, type PodAct, performOnPod } from '../../faults/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'
 import type { ClusterActors } from '../cluster-info.js'
 
@@ -14,8 +14,8 @@ export function imposePods({ runtime, plan }: ClusterActors, pods: Conditions['p
   }
 }
 
-export async function killContainers(runtime: Runtime, act: Extract<Act, { readonly act: 'killPod' }>): Promise<string> {
-  const said = await runtime.perform(() => killPod(act))
+export async function actOnPod(runtime: Runtime, act: PodAct): Promise<string> {
+  const said = await runtime.perform(() => performOnPod(act))
   if (typeof said !== 'string') throw said
   return said
 }

@@ -16,6 +16,8 @@ export interface ModuleProtocol {
   run(run: ModuleRun): void
   /** Aborts the module's signal, with the name as the reason. */
   signal(signal: { readonly name: string }): void
+  /** For the parent of a module's container: freezes or thaws the thread of the container at that address. */
+  setThreadPaused(container: { readonly address: string; readonly isPaused: boolean }): void
   /** Volumes of it have other files from now on. */
   refresh(volumes: readonly VolumeFiles[]): void
 }

@@ -21,6 +21,8 @@ export const programPort: PortKind<ProgramProtocol> = { name: 'program' }
 export interface ProgramProtocol {
   /** Starts it. It checks no rights: `refusalToRun` does. Refused `failed`, with why. */
   run(run: ProgramRun): ProgramStarted
+  /** Stops or continues all of its processes. */
+  setPaused(state: { readonly isPaused: boolean }): void
   /** SIGKILL goes to all of its processes, any other to the first, as in a container. */
   signal(signal: { readonly name: SignalName }): void
   /** Volumes of it have other files from now on. */

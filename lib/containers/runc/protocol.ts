@@ -23,6 +23,7 @@ export interface RuncProtocol extends SandboxService, ImageService, VolumeServic
   /** Undefined: the container's stop signal. A command of `exec` is killed, whatever the name. */
   signal(signal: Named & { readonly name: string | undefined }): void
   resize(limits: Named & { readonly resources: ContainerResources }): void
+  setPaused(state: Named & { readonly isPaused: boolean }): void
   work(container: Named): Work
   /** Kills a container, and removes its files. */
   remove(container: Named): void

@@ -35,6 +35,7 @@ export interface ActorRuntimeOptions {
 const listTimeoutMs = 5_000
 const triesMax = 40 // Attempts to reach the runtime's actor while its thread starts.
 const betweenTriesMs = 50
+const resumeWaitMs = 2_000 // A command may follow `resume` before the runtime has confirmed it.
 const workTimeoutMs = 1_000
 const signalTriesMax = 5
 const signalTimeoutMs = 2_000
@@ -45,6 +46,8 @@ export abstract class ActorRuntime {
   readonly #ctx: ActorRuntimeContext
   readonly #options: ActorRuntimeOptions
   readonly #startTimeoutMs: number
+  /** The IDs of paused containers. The actor of one may be frozen with it, so it gets only messages that do not expire. */
+  readonly #paused = new Set<string>()
   #reports: readonly ContainerReport[] = []
 
   constructor(ctx: ActorRuntimeContext, options: ActorRuntimeOptions, startTimeoutMs: number) {
@@ -110,14 +113,27 @@ export abstract class ActorRuntime {
     }
   }
 
+  *setPaused(id: string, isPaused: boolean): Flow<Outcome<void>> {
+    if (isPaused) this.#paused.add(id)
+    const outcome = yield* ask(this.#options.actor, listTimeoutMs, 'setPaused', { id, isPaused })
+    if (!isPaused && outcome.ok) this.#paused.delete(id)
+    return outcome
+  }
+
   // Asked, not told: a signal that got lost would cost a whole grace period.
   stop(id: string, signal: SignalName | undefined): void {
+    if (this.#paused.has(id) && signal !== 'SIGKILL') return this.#ctx.tell(this.#address(id), 'stop', { signal })
     this.#ctx.run(this.#insist(() => ask(this.#address(id), signalTimeoutMs, 'stop', { signal })))
+    if (this.#paused.has(id)) this.killedWhilePaused?.(id)
   }
 
   crash(id: string, exitCode: number): void {
     this.#ctx.run(this.#insist(() => ask(this.#address(id), signalTimeoutMs, 'crash', { exitCode })))
+    if (this.#paused.has(id)) this.killedWhilePaused?.(id)
   }
+
+  /** For a runtime whose paused containers need help to exit. */
+  protected killedWhilePaused?(id: string): void
 
   *#insist(once: () => Flow<Outcome<unknown>>): Flow<void> {
     for (let tries = 1; tries <= signalTriesMax; tries++) {
@@ -128,6 +144,7 @@ export abstract class ActorRuntime {
   }
 
   remove(id: string): void {
+    this.#paused.delete(id)
     this.#ctx.tell(this.#options.actor, 'remove', { id })
   }
 
@@ -145,7 +162,16 @@ export abstract class ActorRuntime {
   }
 
   *exec(id: string, command: ExecCommand): Flow<Outcome<ExecResult>> {
-    return yield* ask(this.#address(id), command.timeoutMs + 1000, 'exec', command)
+    const timeoutMs = yield* this.#untilResumed(id, command.timeoutMs)
+    if (timeoutMs <= 0) return { ok: true, value: { code: 137, stdout: new Uint8Array(), stderr: new Uint8Array(), timedOut: true } }
+    return yield* ask(this.#address(id), timeoutMs + 1000, 'exec', { ...command, timeoutMs })
+  }
+
+  /** Returns how much of the timeout is left. */
+  *#untilResumed(id: string, timeoutMs: number): Flow<number> {
+    let leftMs = timeoutMs
+    for (; this.#paused.has(id) && leftMs > 0; leftMs -= betweenTriesMs) yield* sleep('real', betweenTriesMs)
+    return leftMs
   }
 
   *works(ids: readonly string[]): Flow<ReadonlyMap<string, Work>> {
@@ -158,6 +184,8 @@ export abstract class ActorRuntime {
   }
 
   *converse(id: string, talk: ContainerTalk): Flow<Outcome<TalkEnd>> {
+    if ((yield* this.#untilResumed(id, resumeWaitMs)) <= 0)
+      return { ok: false, error: { code: 'paused', definite: true, detail: 'the container is paused: `kabuki chaos resume` resumes it' } }
     const opened: Outcome<Source<TalkEnd>> = yield* open(this.#address(id), this.#startTimeoutMs, 'converse', talk)
     if (!opened.ok) return opened
     try {

@@ -58,6 +58,8 @@ export interface ContainerService {
    */
   start(config: ContainerConfig): ContainerReport
   list(): readonly ContainerReport[]
+  /** Responds when its processes are frozen or thawed. A container that is not running is no error. */
+  setPaused(container: { readonly id: string; readonly isPaused: boolean }): void
   /** Ends it, if it runs, and forgets it with its log. */
   remove(container: { readonly id: string }): void
 }

@@ -52,6 +52,8 @@ export interface ShellProtocol {
   converse(talk: ShellTalk): Stream<TalkEnd>
   /** As kill(2): handlers set by `trap` run; otherwise the process ends with 128 + the signal's number. False: no such run. */
   signal(signal: { readonly id: number; readonly signal: ShellSignal }): boolean
+  /** While they are paused, the processes of the owner's runs stop at their next read, write or wait. They can still be killed. */
+  setPaused(state: { readonly isPaused: boolean }): void
   /** A file of a run; null if there is none, or no such run. */
   readFile(file: { readonly id: number; readonly path: string }): Uint8Array | null
   /** How many bytes a run has added to its own root filesystem: what is in no volume. 0 if there is no such run. */

@@ -47,6 +47,8 @@ export class SimulatedRuntime implements ContainerRuntime {
   readonly #ctx: ClientContext
   readonly #options: SimulatedRuntimeOptions
   readonly #containers = new Map<string, ContainerReport>()
+  /** The paused containers, each with the code that it exits with once it is resumed, if any. */
+  readonly #paused = new Map<string, number | undefined>()
 
   constructor(ctx: ClientContext, options: SimulatedRuntimeOptions) {
     this.#ctx = ctx
@@ -145,7 +147,16 @@ export class SimulatedRuntime implements ContainerRuntime {
 
   stop(id: string, signal: SignalName | undefined): void {
     const number = signal === undefined ? undefined : signalNumbers[signal]
-    this.#exit(id, { atMs: this.#ctx.clusterMs, exitCode: number === undefined ? 0 : 128 + number })
+    if (number === undefined) this.#exitUnlessPaused(id, 0)
+    else this.crash(id, 128 + number)
+  }
+
+  setPaused(id: string, isPaused: boolean): Flow<Outcome<void>> {
+    const exitCode = this.#paused.get(id)
+    if (isPaused) this.#paused.set(id, exitCode)
+    else this.#paused.delete(id)
+    if (exitCode !== undefined) this.#exitUnlessPaused(id, exitCode)
+    return done({ ok: true, value: undefined })
   }
 
   crash(id: string, exitCode: number): void {
@@ -154,6 +165,7 @@ export class SimulatedRuntime implements ContainerRuntime {
 
   remove(id: string): void {
     this.#containers.delete(id)
+    this.#paused.delete(id)
   }
 
   refresh(): void {} // They see no files.
@@ -190,7 +202,12 @@ export class SimulatedRuntime implements ContainerRuntime {
 
   *#play(id: string, { afterMs, exitCode }: ExitScript): Flow<void> {
     yield* delay(afterMs)
-    this.#exit(id, { atMs: this.#ctx.clusterMs, exitCode })
+    this.#exitUnlessPaused(id, exitCode)
+  }
+
+  #exitUnlessPaused(id: string, exitCode: number): void {
+    if (this.#paused.has(id)) this.#paused.set(id, this.#paused.get(id) ?? exitCode)
+    else this.#exit(id, { atMs: this.#ctx.clusterMs, exitCode })
   }
 
   #exit(id: string, exit: ContainerExit): void {

@@ -4,9 +4,9 @@
 // Guarantee: `containerExited` is told once; nothing is written to the log after it.
 
 import { cryptoPort } from '../../io/crypto/index.js'
-import { grpcPort } from '../../io/grpc/index.js'
+import { type GrpcCall, grpcCodes, grpcPort } from '../../io/grpc/index.js'
 import { type HttpRequest, httpPort } from '../../io/http/index.js'
-import { socketsPort } from '../../io/sockets/index.js'
+import { type HeardPiece, socketsPort } from '../../io/sockets/index.js'
 import type {
   ContainerConfig,
   ContainerExit,
@@ -17,12 +17,13 @@ import type {
   VolumeFiles,
   Work
 } from '../../kubernetes/kubelet/index.js'
-import { ask, type Context, delay, type Flow, type Later, type Ref, type Sink } from '../../runtime/actor/index.js'
-import { argvOf, type Image, imageOf, type ModuleImage, type Usage } from '../images/index.js'
+import { ask, type Context, delay, type Flow, type Later, type Ref, refuse, type Sink } from '../../runtime/actor/index.js'
+import { argvOf, type Heard, type Image, imageOf, isFlow, type ModuleImage, type Usage } from '../images/index.js'
 import { modulePort } from '../module/index.js'
 import { LogBuffer, LogStream, reportedConfig, withMessage } from '../runtime/index.js'
 import { type ShellExit, type ShellFiles, shellPort } from '../shell/index.js'
 import { ContainerClient } from './client.js'
+import { Freezer } from './freezer.js'
 import { type GivenProgram, HostProgram } from './host-program.js'
 import { ownFiles } from './own-files.js'
 import { ContainerPorts } from './ports.js'
@@ -58,6 +59,7 @@ export class StandInContainer {
   readonly #argv: readonly string[]
   readonly #files: ShellFiles // The image's, and what its kubelet adds.
   readonly #log = new LogBuffer()
+  readonly #freezer = new Freezer()
   readonly #work = new WorkMeter()
   readonly #notes: string[] = []
   readonly #waiting: Later<ContainerReport>[] = [] // Who asked whether it has started.
@@ -81,14 +83,15 @@ export class StandInContainer {
     this.ports = new ContainerPorts(ctx, refs, config.pod.ip, config.name, () => this.#show())
     this.client = new ContainerClient(refs.sockets, config.pod.ip, config.resolvConf)
     this.hostProgram = args.program && new HostProgram(ctx, args.program, config)
-    this.programs = new ContainerPrograms(ctx, refs, this.#image, {
+    const run = (flow: Flow<void>) => ctx.run(this.#freezer.gate(flow))
+    this.programs = new ContainerPrograms({ tell: (to, type, ...body) => ctx.tell(to, type, ...body), run }, refs, this.#image, {
       config,
       ports: this.ports,
       shell: this.shell,
       client: this.client,
       nowMs: () => ctx.clusterMs,
       write: (stream, text) => this.write(stream, text),
-      run: flow => void ctx.run(flow),
+      run,
       uses: usage => this.#uses(usage),
       ...containerSecrets(ctx.port(cryptoPort), config.pod),
       signal: signal => this.stop(signal as SignalName)
@@ -144,7 +147,7 @@ export class StandInContainer {
     if (fault !== undefined) return void this.#failStart(fault)
     for (const port of config.ports) yield* this.ports.expose(port)
     if (config.script !== undefined && isSimulated) {
-      if (config.script.afterMs > 0) this.#ctx.run(this.#exitLater(config.script))
+      if (config.script.afterMs > 0) this.#ctx.run(this.#freezer.gate(this.#exitLater(config.script)))
       else this.finish({ exitCode: config.script.exitCode })
     }
     if (this.#phase !== 'starting') return
@@ -192,7 +195,40 @@ export class StandInContainer {
 
   // Running ------------------------------------------------------------------------------------------------
 
+  setPaused(isPaused: boolean): void {
+    if (isPaused === this.#freezer.isFrozen || (isPaused && !this.isRunning)) return
+    this.#ctx.tell(this.#ctx.port(shellPort), 'setPaused', { isPaused })
+    this.hostProgram?.setPaused(isPaused)
+    if (isPaused) this.#freezer.freeze()
+    else this.#freezer.thaw()
+  }
+
+  heard(piece: HeardPiece, defer: () => Later<Heard>): Heard | Flow<Heard> | Later<Heard> {
+    if (!this.#freezer.isFrozen) return this.ports.fixedResponse(piece) ?? this.programs.heard(piece)
+    const later = defer()
+    this.#freezer.whenThawed(
+      () => this.#ctx.run(this.#respondLater(piece, later)),
+      () => this.#ctx.answer(later, refuse('overloaded', 'the container is paused'))
+    )
+    return later
+  }
+
+  *#respondLater(piece: HeardPiece, later: Later<Heard>): Flow<void> {
+    if (!this.isRunning) return this.#ctx.answer(later, refuse('not running', 'the container has exited'))
+    const heard = this.ports.fixedResponse(piece) ?? this.programs.heard(piece)
+    this.#ctx.answer(later, isFlow(heard) ? yield* heard : heard)
+  }
+
+  grpc(call: GrpcCall): void {
+    const drop = (): void => this.#ctx.tell(this.#ctx.port(grpcPort), 'finish', { id: call.id, code: grpcCodes.unavailable, text: '' })
+    this.#freezer.whenThawed(() => (this.#phase === 'exited' ? drop() : this.programs.grpc(call)), drop)
+  }
+
   http(request: HttpRequest): void {
+    if (this.#freezer.isFrozen) {
+      const drop = (): void => this.#ctx.tell(this.#ctx.port(httpPort), 'abort', { ids: [request.id] })
+      return this.#freezer.whenThawed(() => (this.isRunning ? this.http(request) : drop()), drop)
+    }
     this.#work.add(this.#image.requestCpuMs ?? requestCpuMs, this.#ctx.clusterMs)
     this.programs.http(request, this.isRunning)
   }
@@ -249,6 +285,7 @@ export class StandInContainer {
   stop(asked: SignalName | undefined): void {
     if (this.#phase === 'exited') return
     const signal = asked ?? signalOf(this.args.config.stopSignal ?? this.#image.stopSignal)
+    if (this.#freezer.isFrozen && signal !== 'SIGKILL') return this.#freezer.whenThawed(() => this.stop(signal))
     const ctx = this.#ctx
     const killed = { exitCode: 128 + signalNumbers[signal], signal: signalNumbers[signal] }
     if (this.shell.mainRuns) {
@@ -289,6 +326,7 @@ export class StandInContainer {
     this.ports.close()
     this.hostProgram?.signal('SIGKILL')
     for (const id of this.shell.runs) ctx.tell(ctx.port(shellPort), 'signal', { id, signal: 'SIGKILL' })
+    this.setPaused(false)
     this.#pump()
     const { report } = this
     ctx.tell(this.args.containers, 'exited', report)

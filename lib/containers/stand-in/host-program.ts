@@ -39,6 +39,10 @@ export class HostProgram {
     this.#ctx.tell(this.#port, 'signal', { name })
   }
 
+  setPaused(isPaused: boolean): void {
+    this.#ctx.tell(this.#port, 'setPaused', { isPaused })
+  }
+
   refresh(volumes: readonly VolumeFiles[]): void {
     this.#ctx.tell(this.#port, 'refresh', volumes)
   }

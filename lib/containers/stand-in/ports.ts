@@ -5,12 +5,20 @@
 
 import type { GrpcProtocol } from '../../io/grpc/index.js'
 import type { HttpProtocol } from '../../io/http/index.js'
-import { hostPortText, type Listener, movedText, type SocketAddress, type SocketsProtocol, type Transport } from '../../io/sockets/index.js'
+import {
+  type HeardPiece,
+  hostPortText,
+  type Listener,
+  movedText,
+  type SocketAddress,
+  type SocketsProtocol,
+  type Transport
+} from '../../io/sockets/index.js'
 import type { ContainerConfig, MovedPort } from '../../kubernetes/kubelet/index.js'
 import { hostPortAddresses, nodeAddressOf } from '../../kubernetes/network/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
-import type { Certificate, Process } from '../images/index.js'
+import type { Certificate, Heard, Process } from '../images/index.js'
 import { healthMethod } from './health-check.js'
 
 const listenTimeoutMs = 10_000
@@ -34,6 +42,7 @@ export class ContainerPorts {
   readonly #servers: { readonly kind: 'http' | 'grpc'; readonly asked: Listener; readonly at: SocketAddress }[] = []
   readonly #listeners: Listener[] = []
   readonly #behind = new Map<string, SocketAddress>() // By transport and host port.
+  readonly #responses = new Map<string, Uint8Array>() // Fixed responses, by transport and port.
   #closed = false
 
   constructor(
@@ -95,7 +104,9 @@ export class ContainerPorts {
   /** Answers every connection, or datagram, with these bytes, or as the container says. */
   *say(transport: Transport, port: number, serves: Uint8Array | 'owner'): Flow<void> {
     const asked = { transport, address: this.#address, port }
-    const listening = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...asked, serves })
+    // Fixed responses pass through the container too, so that a paused one sends none.
+    if (serves !== 'owner') this.#responses.set(`${transport} ${port}`, serves)
+    const listening = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...asked, serves: 'owner' })
     if (!listening.ok) {
       this.notes.push(`Container ${this.#container} does not listen on ${transport} ${port}: ${listening.error.detail}`)
       return
@@ -103,6 +114,11 @@ export class ContainerPorts {
     this.#listeners.push(asked)
     if (this.#closed) this.close()
     else if (listening.value.moved) this.movedTo(port, listening.value, transport)
+  }
+
+  fixedResponse({ transport, listener }: HeardPiece): Heard | undefined {
+    const bytes = this.#responses.get(`${transport} ${listener.port}`)
+    return bytes && { bytes, hangsUp: true }
   }
 
   /** `hostPort` of a container: at its node's address, and at 127.0.0.1 if no other node has it there. */

@@ -11,6 +11,7 @@ export type { ContainerEvents } from '../runtime/index.js'
 export interface ContainerProtocol extends RunningContainer {
   /** Answered once it runs, or has exited at once. */
   started(): ContainerReport
+  setPaused(state: { readonly isPaused: boolean }): void
   /** Files of these volumes have changed. */
   refresh(volumes: readonly VolumeFiles[]): void
 }
@@ -25,6 +26,8 @@ export interface Told {
 export interface ContainersProtocol extends ContainerService, VolumeService {
   /** Processes of other containers that a container sees. `told`: only the one that is sent that signal. */
   neighbours(of: { readonly config: ContainerReport['config']; readonly sight: Sight; readonly told?: Told }): readonly Neighbour[]
+  /** Lets the thread of a paused module run again, so that it can handle a kill. */
+  resumeThread(container: { readonly id: string }): void
   /** From a container that is over. */
   exited(report: ContainerReport): void
 }

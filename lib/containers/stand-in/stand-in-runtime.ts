@@ -17,6 +17,7 @@ import {
 import type { Flow, Outcome } from '../../runtime/actor/index.js'
 import { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from '../runtime/index.js'
 import { cgroupVolume, withCgroup } from './cgroup.js'
+import { containersThread } from './protocol.js'
 
 export interface StandInRuntimeOptions extends ActorRuntimeOptions {
   readonly pull: (image: string) => Pull
@@ -29,11 +30,17 @@ export const standInCapabilities: RuntimeCapabilities = { programs: true, volume
 export class StandInRuntime extends ActorRuntime implements ContainerRuntime {
   readonly name = 'stand-in'
   readonly capabilities = standInCapabilities
+  readonly #thaw: (id: string) => void
   readonly #pull: (image: string) => Pull
 
   constructor(ctx: ActorRuntimeContext, options: StandInRuntimeOptions) {
     super(ctx, options, startTimeoutMs)
     this.#pull = options.pull
+    this.#thaw = id => ctx.tell(containersThread(options.machine), 'resumeThread', { id })
+  }
+
+  protected override killedWhilePaused(id: string): void {
+    this.#thaw(id)
   }
 
   sandboxes(): readonly SandboxReport[] {

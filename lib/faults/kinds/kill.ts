@@ -5,10 +5,20 @@ import { formatDuration } from '../../runtime/std/index.js'
 import type { Act } from '../host.js'
 import type { Aimed, FaultKind } from '../kind.js'
 import { addEffect } from '../part-conditions.js'
-import type { PodInfo, Topology } from '../targets/topology.js'
+import type { Topology } from '../targets/topology.js'
 import { podWarnings, runtimeWarnings } from '../warnings.js'
 import { linesOf } from '../words.js'
-import { container, containersMeant, containerWarnings, imposeOnPods, type OfContainer, podsRefusal, whomOf } from './pod-options.js'
+import {
+  container,
+  containerRefusal,
+  containerWarnings,
+  imposeOnPods,
+  type OfContainer,
+  podsRefusal,
+  runningOf,
+  runningRefusal,
+  whomOf
+} from './pod-options.js'
 
 export interface KillOptions extends OfContainer {
   readonly stayDown?: boolean
@@ -30,7 +40,7 @@ export const kill: FaultKind<'kill', KillOptions> = {
   },
   refusal(aimed, topology) {
     if (aimed.hit.pods.length > 0) return podsRefusal(aimed) ?? refusalToKillPods(aimed, topology)
-    return aimed.fault.container === undefined ? undefined : `--container applies to pods, and ${aimed.fault.targets[0]} is not a pod`
+    return containerRefusal(aimed)
   },
   warnings(aimed, topology) {
     const { fault, hit } = aimed
@@ -81,19 +91,9 @@ function isKeptFromRunning({ fault, hit }: Aimed<KillOptions>): boolean {
   return hit.selections.length > 0 && fault.forMs !== undefined
 }
 
-const runningOf = ({ fault, hit }: Aimed<KillOptions>): readonly PodInfo[] =>
-  hit.pods.filter(pod => containersMeant(pod, fault).some(({ isRunning }) => isRunning))
-
-function refusalToKillPods(aimed: Aimed<KillOptions>, { parts }: Topology): string | undefined {
+function refusalToKillPods(aimed: Aimed<KillOptions>, topology: Topology): string | undefined {
   const whom = whomOf(aimed)
   if (aimed.fault.power === true) return `${whom} has no power of its own: name its node`
   if (aimed.fault.stayDown === true) return `${whom} cannot be kept down, because its kubelet restarts it: use --for, or the crash fault`
-  if (isKeptFromRunning(aimed)) return undefined
-  const pods = runningOf(aimed)
-  if (pods.length === 0) return `${whom} is not running: \`kubectl describe pod\` shows why`
-  const running = new Set(parts.flatMap(({ address, state }) => (state === 'running' ? [address] : [])))
-  const node = pods.find(({ node }) => !running.has(`${node}/kubelet`))?.node
-  return node === undefined
-    ? undefined
-    : `the kubelet of ${node} is not running, so it cannot kill ${whom}: \`kabuki chaos resume ${node}\` first`
+  return isKeptFromRunning(aimed) ? undefined : runningRefusal(aimed, topology)
 }

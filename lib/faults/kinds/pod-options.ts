@@ -4,7 +4,7 @@ import type { PodChoice, PodEffect } from '../../kubernetes/kubelet/index.js'
 import type { Conditions } from '../conditions.js'
 import type { Aimed, Hit } from '../kind.js'
 import type { FaultOption } from '../options.js'
-import type { ContainerInfo, PodInfo } from '../targets/topology.js'
+import type { ContainerInfo, PodInfo, Topology } from '../targets/topology.js'
 import { podWarnings } from '../warnings.js'
 import { namesOf } from '../words.js'
 
@@ -41,6 +41,24 @@ export function podsRefusal({ fault, hit }: Aimed<OfContainer>): string | undefi
 export function containerWarnings({ fault, hit }: Aimed<OfContainer>): string[] {
   const missed = hit.pods.filter(pod => containersMeant(pod, fault).length === 0)
   return podWarnings(missed, `have no container ${fault.container}`)
+}
+
+/** For a fault whose target is not a pod. */
+export const containerRefusal = ({ fault }: Aimed<OfContainer>): string | undefined =>
+  fault.container === undefined ? undefined : `--container applies to pods, and ${fault.targets[0]} is not a pod`
+
+export const runningOf = ({ fault, hit }: Aimed<OfContainer>): readonly PodInfo[] =>
+  hit.pods.filter(pod => containersMeant(pod, fault).some(({ isRunning }) => isRunning))
+
+/** For a fault that kubelets apply to running containers. */
+export function runningRefusal(aimed: Aimed<OfContainer>, { parts }: Topology): string | undefined {
+  const [pods, whom] = [runningOf(aimed), whomOf(aimed)]
+  if (pods.length === 0) return `${whom} is not running: \`kubectl describe pod\` shows why`
+  const running = new Set(parts.flatMap(({ address, state }) => (state === 'running' ? [address] : [])))
+  const node = pods.find(({ node }) => !running.has(`${node}/kubelet`))?.node
+  return node === undefined
+    ? undefined
+    : `the kubelet of ${node} is not running, so it cannot ${aimed.fault.action} ${whom}: \`kabuki chaos resume ${node}\` first`
 }
 
 export function imposeOnPods({ pods }: Conditions, { fault: { container }, hit }: Aimed<OfContainer>, effect: PodEffect): void {

@@ -12,10 +12,10 @@ import {
   type FaultHost,
   type Hits,
   KubeletConditions,
-  killPod,
   needsRunning,
   noConditions,
   type PartInfo,
+  performOnPod,
   podInfoOf,
   type Steps,
   type Topology,
@@ -146,7 +146,8 @@ export class SimulatedHost implements FaultHost {
       case 'terminate':
         return this.#terminate(act.machine)
       case 'killPod':
-        return this.#later(() => killPod(act))
+      case 'pausePod':
+        return this.#later(() => performOnPod(act))
       case 'corrupt':
         return corrupt(this.#options.world, act.member)
       default:

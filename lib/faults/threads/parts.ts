@@ -125,7 +125,7 @@ export class Parts {
       this.#onceStarted(actor, async () => !this.isPaused(actor) || where.isSilent(actor) || (await runtime.pauseActor(actor)))
     const pausing = [
       ...[...actors].filter(actor => !before.actors.has(actor)).map(pauseActor),
-      ...[...threads].filter(thread => where.named(thread)?.paused === false).map(thread => runtime.pauseThread(thread))
+      ...[...threads].filter(thread => where.named(thread)?.isPausedBy('fault') === false).map(thread => runtime.pauseThread(thread))
     ]
     const resuming = [...before.actors].filter(actor => !actors.has(actor)).map(actor => runtime.resumeActor(actor))
     for (const thread of before.threads) if (!threads.has(thread)) runtime.resumeThread(thread)
@@ -158,9 +158,7 @@ export class Parts {
     if (part.actor !== 'container') return
     const report = await this.#cast.runtime.where.of(name)?.report()
     if (report?.actors.some(({ address }) => address === `${name}:shell` || address === `${name}:program`) === true)
-      throw new Error(
-        `the shell or program of ${name} cannot be paused alone: \`kabuki chaos pause ${part.thread}\` pauses those of its whole node`
-      )
+      throw new Error(`the shell or program of ${name} cannot be paused alone: name its pod, as in \`kabuki chaos pause pod/NAME\``)
   }
 
   /** Waits, for a few seconds at most, until a target that is between two lives runs again. */

@@ -19,6 +19,7 @@ export type PodEffect =
   | { readonly effect: 'crash'; readonly exitCode: number }
   | { readonly effect: 'probe'; readonly probe: ProbeKind }
   | { readonly effect: 'pull' }
+  | { readonly effect: 'pause' }
 
 /** Without `container`, a crash hits the regular containers, and the other faults hit init containers too. */
 export type PodFault = PodEffect & { readonly pods: PodChoice; readonly container?: string }
@@ -53,6 +54,10 @@ export class PodFaults {
 
   failsPull(pod: Pod, container: Container): boolean {
     return this.#of(pod, container).some(fault => fault.effect === 'pull')
+  }
+
+  pauses(pod: Pod, container: Container): boolean {
+    return this.#of(pod, container).some(fault => fault.effect === 'pause')
   }
 
   #of(pod: Pod, { name }: Container): readonly PodFault[] {

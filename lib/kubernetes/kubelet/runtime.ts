@@ -83,6 +83,7 @@ export interface ContainerReport {
   readonly phase: 'running' | 'exited'
   readonly process?: { readonly uid: number; readonly gid?: number; readonly groups?: readonly number[]; readonly command: string }
   readonly startedAtMs: number
+  readonly isPaused?: boolean
   readonly exit?: ContainerExit
   /** What a user should know: a port that was moved, an image that is only simulated. */
   readonly notes: readonly string[]
@@ -260,6 +261,8 @@ export interface ContainerRuntime {
   remove(id: string): void
 
   // Containers that run.
+  /** Freezes or thaws its processes. Commands and signals wait until it is thawed, except SIGKILL. */
+  setPaused(id: string, isPaused: boolean): Flow<Outcome<void>>
   resize(resize: Resize): Flow<Outcome<void>>
   exec(id: string, command: ExecCommand): Flow<Outcome<ExecResult>>
   /** Returns when the command has ended. */

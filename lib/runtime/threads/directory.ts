@@ -25,6 +25,8 @@ export interface Directory {
   epitaph(thread: number): Promise<Epitaph>
   /** Passes the value to the ports of all threads, including threads that start later. */
   publish(name: string, value: unknown): Promise<void>
+  /** Pauses or resumes the thread of a child that has one to itself. The pause ends if its parent does. */
+  setChildPaused(address: string, isPaused: boolean): Promise<void>
   /** Returns the trace data that the caller has not read yet. Rejects if tracing is off. */
   recollect(progress: Progress): Promise<Recollection>
 }

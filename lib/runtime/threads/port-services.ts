@@ -25,7 +25,7 @@ export interface PortServices {
   readonly clock: ClusterClock
   /** Cluster time on this machine's clock, which a fault may have skewed. */
   clusterMsOf(machine: string): number
-  readonly directory: Pick<Directory, 'publish' | 'recollect'>
+  readonly directory: Pick<Directory, 'publish' | 'recollect' | 'setChildPaused'>
   log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void
 }
 

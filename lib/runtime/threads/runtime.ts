@@ -16,7 +16,7 @@ import { LogFile } from './log-file.js'
 import { clientAddress, performing } from './main/client.js'
 import { FactsBoard } from './main/facts-board.js'
 import { Outages } from './main/outages.js'
-import { introduce, ThreadHandle } from './main/thread-handle.js'
+import { introduce, stopChildren, ThreadHandle } from './main/thread-handle.js'
 import { Watchdog } from './main/watchdog.js'
 import { Whereabouts } from './main/whereabouts.js'
 import type { HostPorts, RuntimeOptions } from './runtime-options.js'
@@ -163,7 +163,7 @@ export class Runtime implements Directory {
     const handle = this.where.thread(thread)
     if (handle === undefined) return
     this.#forget(handle, address, reason)
-    this.#stopChildren(new Set([address]), handle)
+    stopChildren(this.where.threads, new Set([address]), handle)
   }
 
   async journalOpened(address: string, directory: string, synced: SharedArrayBuffer): Promise<void> {
@@ -178,6 +178,11 @@ export class Runtime implements Directory {
   async recollect(progress: Progress): Promise<Recollection> {
     if (this.archive === undefined) throw new Error('this cluster keeps no trace')
     return this.archive.since(progress)
+  }
+
+  async setChildPaused(address: string, isPaused: boolean): Promise<void> {
+    if (isPaused) await this.where.of(address)?.pause('parent')
+    else this.where.of(address)?.resume('parent')
   }
 
   // Threads -----------------------------------------------------------------------------------------
@@ -380,15 +385,7 @@ export class Runtime implements Directory {
       // Where there is a link, its end tells: after the last message, and once.
       if (home !== undefined && !handle.links.has(home.ordinal)) void home.remote.down(address, reason).catch(() => undefined)
     }
-    this.#stopChildren(new Set(dead.keys()), handle)
-  }
-
-  #stopChildren(parents: ReadonlySet<string>, except: ThreadHandle): void {
-    for (const handle of this.where.threads.filter(other => other !== except)) {
-      for (const [address, { parent }] of handle.actors) {
-        if (parents.has(parent)) void handle.remote.stop(address, `parent ${parent} ended`).catch(() => undefined)
-      }
-    }
+    stopChildren(this.where.threads, new Set(dead.keys()), handle)
   }
 
   /** Has every thread do that and waits for it, but not for threads that are paused, or end. */

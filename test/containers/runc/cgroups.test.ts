@@ -88,8 +88,8 @@ t.test('a cgroup that holds the processes of others is left alone', { skip }, as
   t.strictSame(cgroups.create('b', none).events, [])
   t.throws(() => container.resize(limited), /not enforced/)
   t.ok(container.usage(process.pid).memoryBytes > 10 << 20, 'its processes are measured')
-  cgroups.setFrozen(true)
-  cgroups.setFrozen(false)
+  cgroups.freezer.setNodeFrozen(true)
+  cgroups.freezer.setNodeFrozen(false)
   t.strictSame(node.calls, [`mount -n -o remount,bind,ro ${own.mountPoint}`, 'kill 19 -1', 'kill 18 -1'])
 })
 

@@ -60,13 +60,13 @@ function isStill(): () => boolean {
   const seen: number[] = []
   return () => seen.push(count()) > 3 && seen.at(-4) === seen.at(-1)
 }
-cgroups.setFrozen(true)
+cgroups.freezer.setNodeFrozen(true)
 const isFrozen = await until(isStill())
 const before = count()
-cgroups.setFrozen(false)
+cgroups.freezer.setNodeFrozen(false)
 const isThawed = await until(() => count() > before)
 
-cgroups.setFrozen(true) // A machine may be killed while it is paused.
+cgroups.freezer.setNodeFrozen(true) // A machine may be killed while it is paused.
 node.close()
 await node.ended
 console.log(JSON.stringify({ path: busy.cgroup.path, events: busy.cgroup.events, isMeasured, killed, isFrozen, isThawed }))

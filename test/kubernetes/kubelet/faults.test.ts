@@ -66,6 +66,27 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
     cluster.until('healed', () => cluster.ready('a') && cluster.ready('later'))
   })
 
+  t.test(`${runtime}: a paused pod fails its probes, except over TCP, and only SIGKILL ends it`, async t => {
+    const pace = { periodSeconds: 1, failureThreshold: 2 }
+    const [http, tcp] = [
+      { httpGet: { port: 80 }, ...pace },
+      { tcpSocket: { port: 80 }, ...pace }
+    ]
+    const unknown = { ...main, image: 'example.com/unknown:1' }
+    const cluster = clusterOf()
+    cluster.create('a', { containers: [{ ...unknown, readinessProbe: http, livenessProbe: http }] }, web)
+    cluster.create('tcp', { containers: [{ ...unknown, readinessProbe: tcp, livenessProbe: tcp }] }, web)
+    cluster.create('other', { containers: [{ ...unknown, readinessProbe: http, livenessProbe: http }] })
+    cluster.until('ready', () => ['a', 'tcp', 'other'].every(name => cluster.ready(name)))
+    setFaults(cluster, { effect: 'pause', pods: byLabel })
+    cluster.until('unready', () => !cluster.ready('a'))
+    cluster.until('restarted', () => cluster.status('a')?.restartCount === 1)
+    t.equal(cluster.status('a')?.lastState?.terminated?.exitCode, 137)
+    for (const name of ['tcp', 'other']) t.hasStrict(cluster.status(name), { ready: true, restartCount: 0 })
+    setFaults(cluster)
+    cluster.until('ready again', () => cluster.ready('a'))
+  })
+
   t.test(`${runtime}: each probe fails with its own consequence`, async t => {
     const probe = { tcpSocket: { port: 80 }, periodSeconds: 1, failureThreshold: 2 }
     const probed = { ...main, image: 'example.com/unknown:1', readinessProbe: probe, livenessProbe: probe, startupProbe: probe }

@@ -18,6 +18,7 @@ import { ModuleServers, type Serve } from './servers.js'
 type Main = (container: object) => unknown
 
 interface Notices {
+  threadChanged(request: { readonly later: Later<unknown> }): void
   loaded(outcome: { readonly error?: string }): void
   wrote(output: { readonly stream: 'stdout' | 'stderr'; readonly text: string }): void
   ended(exit: { readonly code: number; readonly detail?: string }): void
@@ -43,6 +44,16 @@ export const module =
       },
       signal: (_ctx, _state, { name }: { readonly name: string }) => running.signal(name),
       refresh: (_ctx, _state, volumes: readonly VolumeFiles[]) => running.files?.refresh(volumes),
+      setThreadPaused(ctx, _, { address, isPaused }: Parameters<ModuleProtocol['setThreadPaused']>[0]) {
+        const later = (ctx as unknown as { defer(): Later<unknown> }).defer()
+        // The call fails only while the cluster stops.
+        services.directory.setChildPaused(address, isPaused).then(
+          () => post('threadChanged', { later }),
+          () => undefined
+        )
+        return later
+      },
+      threadChanged: (ctx, _, { later }: Parameters<Notices['threadChanged']>[0]) => ctx.answer(later, undefined),
       loaded(ctx, _, { error }: { readonly error?: string }) {
         if (error !== undefined) running.close()
         if (waiting !== undefined) ctx.answer(waiting, error === undefined ? undefined : refuse('invalid', error))

@@ -55,6 +55,7 @@ export const program =
           return answer(ctx.defer(), replica.start())
         },
         signal: (_ctx, _, { name }) => replica?.signal(name),
+        setPaused: (_ctx, _, { isPaused }) => replica?.setPaused(isPaused),
         refresh: (_ctx, _, volumes) => replica?.refresh(volumes),
         exec: (ctx, _, command) => (replica === undefined ? notRunning() : answer(ctx.defer(), execute(replica, command))),
         converse(ctx, _, talk) {

@@ -43,6 +43,7 @@ export class Replica {
   #first: ProcessGroup | undefined
   #early: SignalName | undefined // It came before the program had started.
   #isClosed = false
+  #isPaused = false
 
   constructor(services: PortServices, run: ProgramRun, owner: ReplicaOwner) {
     this.#run = run
@@ -52,6 +53,7 @@ export class Replica {
     this.#network = new ProgramNetwork(new Network(services), run.config, owner.resolve)
     this.#unsubscribe = services.onPause(change => {
       if (change === 'killed') this.close()
+      if (change === 'resumed' && this.#isPaused) return
       for (const group of this.#groups) group.signal(signalsAtPause[change])
     })
   }
@@ -97,6 +99,11 @@ export class Replica {
     if (name === 'SIGKILL') this.close()
     else if (this.#first === undefined) this.#early = name
     else this.#first.signal(name, 'leader')
+  }
+
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused
+    for (const group of this.#groups) group.signal(isPaused ? 'SIGSTOP' : 'SIGCONT')
   }
 
   refresh(volumes: readonly VolumeFiles[]): void {

@@ -8,12 +8,10 @@
 
 import { randomBytes } from 'node:crypto'
 import * as fs from 'node:fs'
-import { constants } from 'node:os'
-import * as path from 'node:path'
 import type { ContainerResources } from '../../../kubernetes/kubelet/index.js'
-import { unless } from '../../directories/index.js'
 import { ContainerCgroup } from './container-cgroup.js'
 import { childOf, type Delegation, delegationOf, enableControllers, isWritable } from './delegation.js'
+import { Freezer } from './freezer.js'
 import { type Hierarchy, hierarchiesOf } from './hierarchies.js'
 import { textOf } from './processes.js'
 
@@ -27,11 +25,11 @@ export interface CgroupsNode {
 }
 
 const removalTriesMax = 500 // 10 ms apart: a process with much memory takes a while to die.
-const allOfNode = -1 // For kill(2): every process of its pid namespace but the first.
 
 const ownHierarchies = (): readonly Hierarchy[] => hierarchiesOf(textOf('/proc/self/cgroup'), textOf('/proc/self/mountinfo'))
 
 export class NodeCgroups {
+  readonly freezer: Freezer
   readonly #node: CgroupsNode
   readonly #own: Delegation
 
@@ -56,24 +54,13 @@ export class NodeCgroups {
   private constructor(node: CgroupsNode, own: Delegation) {
     this.#node = node
     this.#own = own
+    this.freezer = new Freezer(node, own.cgroup?.version === 2 ? own.cgroup.directories[0] : undefined)
   }
 
   /** `id`: a name for a directory. */
   create(id: string, resources: ContainerResources | undefined): ContainerCgroup {
     const { cgroup, advice } = this.#own
     return new ContainerCgroup({ ...(cgroup && { cgroup: childOf(cgroup, id) }), advice }, resources, () => this.#node.fromOutside('/proc'))
-  }
-
-  /**
-   * Freezes or thaws all containers. Frozen ones can be killed. The freezer of version 1 is not used: what it holds does not die of
-   * SIGKILL, and would stay for ever if nobody were left to thaw it.
-   */
-  setFrozen(isFrozen: boolean): void {
-    const { cgroup } = this.#own
-    const freeze = (): void =>
-      fs.writeFileSync(path.join(cgroup?.directories[0] ?? '', 'cgroup.freeze'), isFrozen ? '1' : '0', { flag: 'r+' })
-    if (cgroup?.version === 2 && unless(['ENOENT'], freeze)) return // Linux 5.2 brought that file.
-    this.#node.kill(constants.signals[isFrozen ? 'SIGSTOP' : 'SIGCONT'], allOfNode)
   }
 }
 

@@ -21,7 +21,7 @@ function orEmpty(read: () => string): string {
   }
 }
 
-const pidsIn = (proc: string): number[] => fs.readdirSync(proc).map(Number).filter(Number.isInteger)
+export const pidsIn = (proc: string): number[] => fs.readdirSync(proc).map(Number).filter(Number.isInteger)
 
 /** The fields of `stat` from the third on. The second is a name that may hold anything. */
 function statOf(proc: string, pid: number): readonly number[] {
@@ -32,23 +32,36 @@ function statOf(proc: string, pid: number): readonly number[] {
     .map(Number)
 }
 
+/** Whether a process that was sent SIGSTOP runs no more code. One in an uninterruptible wait stops when it wakes. */
+export const isStopped = (proc: string, pid: number): boolean => !/^State:\s+[RS]/m.test(textOf(`${proc}/${pid}/status`))
+
 /** With the process itself. */
-export function descendantsOf(pid: number): ReadonlySet<number> {
-  const parents = pidsIn('/proc').map(one => [one, statOf('/proc', one)[1]] as const)
-  const found = new Set([pid])
+export const descendantsOf = (pid: number): ReadonlySet<number> => withDescendants('/proc', [pid])
+
+function withDescendants(proc: string, pids: readonly number[]): ReadonlySet<number> {
+  const parents = pidsIn(proc).map(one => [one, statOf(proc, one)[1]] as const)
+  const found = new Set(pids)
   for (const known of found) for (const [one, parent] of parents) if (parent === known) found.add(one)
   return found
 }
+
+function inMountNamespaceOf(proc: string, pid: number): number[] {
+  const namespaceOf = (one: number): string => orEmpty(() => fs.readlinkSync(`${proc}/${one}/ns/mnt`))
+  const own = namespaceOf(pid)
+  return own === '' ? [] : pidsIn(proc).filter(one => namespaceOf(one) === own)
+}
+
+/** The processes of the container whose first process is `pid`, including those of `kubectl exec`, in ascending order. */
+export const processesOfContainer = (proc: string, pid: number): number[] =>
+  [...withDescendants(proc, [pid, ...inMountNamespaceOf(proc, pid)])].sort((a, b) => a - b)
 
 /**
  * The sum over all processes that share the mount namespace of `pid`, which those of `kubectl exec` do. Pages that several have
  * count in shares. Processes that have ended count if one of these has waited for them.
  */
 export function usageOfProcesses(proc: string, pid: number): Usage {
-  const namespaceOf = (one: number): string => orEmpty(() => fs.readlinkSync(`${proc}/${one}/ns/mnt`))
-  const own = namespaceOf(pid)
   let [ticks, kibibytes] = [0, 0]
-  for (const member of own === '' ? [] : pidsIn(proc).filter(one => namespaceOf(one) === own)) {
+  for (const member of inMountNamespaceOf(proc, pid)) {
     for (const spent of statOf(proc, member).slice(11, 15)) ticks += spent // utime, stime, cutime, cstime
     kibibytes += numberIn(textOf(`${proc}/${member}/smaps_rollup`), 'Pss:')
   }

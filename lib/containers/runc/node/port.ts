@@ -65,6 +65,7 @@ export const loadRunc: PortLoader = async () => services => (owner, post) => {
       resizeTerminal: (ctx, _, { id, ...size }) => call(ctx, runtime => runtime.task(id)?.resize(size)),
       signal: (ctx, _, { id, name }) => call(ctx, runtime => runtime.signal(id, name)),
       resize: (ctx, _, { id, resources }) => call(ctx, runtime => runtime.container(id).resize(resources)),
+      setPaused: (ctx, _, { id, isPaused }) => call(ctx, runtime => runtime.container(id).setPaused(isPaused)),
       work: (ctx, _, { id }) => call(ctx, runtime => runtime.container(id).work()),
       remove: (ctx, _, { id }) => call(ctx, runtime => runtime.remove(id)),
 
@@ -85,7 +86,7 @@ const refusalOf = (error: Error): Refusal => refuse(error instanceof UnfitError 
 /** Has the node's containers do as their machine does. The function returned ends them. */
 function follow(opened: Promise<NodeRuntime>, services: PortServices, ended: (reason: string) => void): () => void {
   let running: NodeParts | undefined
-  const unsubscribe = services.onPause(change => change === 'killed' || running?.cgroups.setFrozen(change === 'paused'))
+  const unsubscribe = services.onPause(change => change === 'killed' || running?.cgroups.freezer.setNodeFrozen(change === 'paused'))
   const parts = opened.then(runtime => (running = runtime.parts))
   const over = parts.then(
     ({ node }) => node.ended,

@@ -112,6 +112,10 @@ export class RunningContainer {
     })
   }
 
+  async setPaused(isPaused: boolean): Promise<void> {
+    if (this.pid !== undefined) await this.#parts.cgroups.freezer.setContainerFrozen(this.#bundle.name, this.pid, isPaused)
+  }
+
   resize(resources: ContainerResources): void {
     if (this.isRunning) this.#cgroup?.resize(resources)
   }
@@ -204,6 +208,7 @@ export class RunningContainer {
       if (sharesProcesses) this.#killLeftovers(process).catch(() => undefined)
       const exitCode = await process.pipe(output)
       this.#process = undefined
+      this.#parts.cgroups.freezer.forget(this.#bundle.name)
       if (sharesProcesses) await this.#bundle.killProcesses()
       const isOom = exitCode !== 0 && this.#cgroup?.wasOomKilled() === true
       output.end({ exitCode, ...(isOom && { reason: 'OOMKilled' }), terminationMessage: this.#bundle.terminationMessage() })

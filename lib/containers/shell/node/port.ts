@@ -113,6 +113,7 @@ function shellActor(shell: Shell, owner: string, scratch: string): AnyActor {
       shell.has(command.id) ? shell.begin(ctx, shell.exec(command)) : refuse('not found', `no run ${command.id}`),
     converse: (ctx, _, talk) => talks.begin(ctx, talk),
     signal: (_, __, { id, signal }) => shell.signal(id, signal),
+    setPaused: (_, __, { isPaused }) => shell.setPaused(isPaused),
     readFile: (ctx, _, { id, path }) => shell.begin(ctx, readFrom(shell.filesOf(id)?.asRoot, path)),
     written: (_, __, { id }) => shell.filesOf(id)?.own.writtenBytes ?? 0,
     look: (ctx, _, { id, path }) => shell.begin(ctx, shell.look(id, path)),
@@ -166,6 +167,8 @@ class Shell implements TalksHost {
   readonly #calls = new Map<number, (result: ProgramResult) => void>() // Programs of the owner's that a run called.
   #idLast = 0
   #closed = false
+  #resumed: Promise<void> | undefined // It exists while the runs are paused.
+  #resume = (): void => undefined
 
   constructor(services: PortServices, owner: string, post: (type: string, body: unknown) => void, volumes: ShellVolumes) {
     this.#services = services
@@ -221,6 +224,7 @@ class Shell implements TalksHost {
       network: this.#network,
       machine: machineOf(this.#owner),
       clusterMs,
+      resumed: () => this.#resumed,
       sleep: (delayMs, signal) => this.sleeps.sleep(delayMs, signal),
       call: (program, signal) => this.#call(id, program, signal)
     })
@@ -286,6 +290,11 @@ class Shell implements TalksHost {
     return process !== undefined
   }
 
+  setPaused(isPaused: boolean): void {
+    if (!isPaused) this.#resume()
+    this.#resumed = isPaused ? (this.#resumed ?? new Promise(resolve => (this.#resume = resolve))) : undefined
+  }
+
   filesOf(id: number): RunFiles | undefined {
     return this.#runs.get(id)?.files
   }
@@ -304,6 +313,7 @@ class Shell implements TalksHost {
     this.#closed = true
     for (const { process } of this.#runs.values()) process?.kill()
     this.sleeps.end()
+    this.setPaused(false)
   }
 
   // What runs ask -----------------------------------------------------------------------------------

@@ -51,7 +51,7 @@ export class Hearing {
       }
       return answer.hangsUp === undefined || answer.hangsUp === false
     }
-    if (!(await say(new Uint8Array(0), false))) return
+    if (!(await say(new Uint8Array(0), false))) return void socket.resume() // Unread input would keep the socket open.
     try {
       for await (const bytes of socket) if (!(await say(new Uint8Array(bytes as Buffer), false))) return
       await say(new Uint8Array(0), true)

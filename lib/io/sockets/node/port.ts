@@ -69,7 +69,7 @@ type Handlers = {
 // Every message is bounded elsewhere: connections by connectionsMax, work by worksMax; none may be lost.
 const mailboxMax = 1 << 18
 const worksMax = 8192
-const answerTimeoutMs = 60_000
+const answerTimeoutMs = 3_600_000 // The owner may be a paused container.
 
 function socketsActor(sockets: Sockets, owner: string): AnyActor {
   const on: Handlers & Record<keyof Notices, unknown> = {

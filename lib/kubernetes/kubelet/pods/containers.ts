@@ -16,6 +16,7 @@ import {
   type PodView,
   removedForRestart
 } from '../container-view.js'
+import { ContainerPauses } from '../containers/pauses.js'
 import { addRecords, type ContainerRecord, renewed } from '../containers/record.js'
 import { exitOf, inNewSandbox, recovered } from '../containers/recovery.js'
 import { crashBackOffText, startContainer } from '../containers/start.js'
@@ -46,6 +47,7 @@ export class PodContainers {
   readonly views: Map<string, ContainerView>
   #early: Map<string, ContainerReport> | undefined // Exits heard of before their start was answered.
   #keptIds: string[] = []
+  #pauses: ContainerPauses | undefined // It is created at the first fault.
 
   constructor(host: PodHost, owner: PodContainersOwner, reports: readonly ContainerReport[]) {
     this.#host = host
@@ -86,12 +88,13 @@ export class PodContainers {
 
   /** Takes over the runs that an earlier life of the kubelet left. */
   adopt(reports: readonly ContainerReport[]): void {
-    for (const { config, phase, startedAtMs } of reports) {
+    for (const { config, phase, startedAtMs, isPaused } of reports) {
       this.#keptIds.push(config.id)
       const record = this.#records.get(config.name)
       const view = this.views.get(config.name)
       if (record === undefined || view?.run?.id !== config.id || phase !== 'running') continue
       this.set(config.name, this.#probes.adopt(record, startedAtMs, view))
+      if (isPaused === true) this.#neededPauses().adopt(config.id)
     }
   }
 
@@ -106,7 +109,20 @@ export class PodContainers {
   run(view: PodView, nowMs: number): number {
     const records = [...this.#records.values()]
     if (!this.#host.faults.isEmpty) for (const { container } of records) this.#crash(container)
+    const pauses = this.#host.faults.isEmpty ? this.#pauses : this.#neededPauses()
+    if (pauses !== undefined) for (const { container } of records) pauses.sync(container)
     return Math.min(this.#stops.run(records, view, nowMs), this.#probes.run(records, nowMs, this.#owner.ending !== undefined))
+  }
+
+  #neededPauses(): ContainerPauses {
+    this.#pauses ??= new ContainerPauses(this.#host, this.#owner)
+    return this.#pauses
+  }
+
+  /** Whether the runtime has paused the running container of that name, or else all except the ephemeral ones. */
+  arePaused(only: string | undefined): boolean {
+    const named = [...this.views].filter(([name]) => (only ?? name) === name && !isEphemeral(this.#pod, name))
+    return named.every(([, { run }]) => run?.phase !== 'running' || this.#pauses?.isPaused(run.id) === true)
   }
 
   /** What the pod waits for on its way up, or down. */
@@ -228,6 +244,7 @@ export class PodContainers {
     if (view?.run === undefined) return
     const run = { ...view.run, phase: 'exited' as const, ...exitOf(exit) }
     this.#probes.end(name)
+    this.#pauses?.forget(run.id)
     const stopped = this.#stops.end(name)
     const why = this.#owner.ending === undefined ? stopped : 'pod'
     if (why !== undefined && why !== 'pod' && why !== 'all') this.#owner.holdStatus()

@@ -1,6 +1,6 @@
 // Prober: performs one probe or one lifecycle hook. Flows: it goes through the sockets of the node, or into the container.
 
-import { ask, delay, type Flow, type Outcome } from '../../../runtime/actor/index.js'
+import { ask, delay, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { utf8Text } from '../../../runtime/std/index.js'
 import type { Container, Handler, Pod, Probe } from '../../kinds/index.js'
 import type { IntOrString } from '../../object/index.js'
@@ -27,8 +27,14 @@ const fine: HandlerOutcome = { result: 'success', output: '' }
 
 export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind, probe: Probe): Flow<HandlerOutcome> {
   if (host.faults.failsProbe(target.pod, target.container, kind)) return { result: 'failure', output: byFault }
-  if (isSimulated(host, target.container)) return simulatedOutcome(target.pod, target.container.name, kind)
   const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000
+  // The kernel accepts connections for a paused process, so its TCP probes pass.
+  const isSilent = (): boolean => probe.tcpSocket === undefined && host.faults.pauses(target.pod, target.container)
+  if (isSimulated(host, target.container)) {
+    if (isSilent()) yield* sleep('real', timeoutMs)
+    if (isSilent()) return { result: 'failure', output: `timed out after ${goDuration(timeoutMs)}: ${byFault}` }
+    return simulatedOutcome(target.pod, target.container.name, kind)
+  }
   if (probe.grpc === undefined) return yield* runHandler(host, target, probe, timeoutMs, 'probe')
   const { port, service = '' } = probe.grpc
   return yield* probeGrpc(host, { address: target.podIp, port, service, timeoutMs })

@@ -29,6 +29,9 @@ const parkWithinMs = 1000
 const endWithinMs = 500
 const budgetShare = 0.7
 
+/** A thread is paused by a fault that hits it, or on behalf of the parent of its actor. It runs again when neither holds it. */
+type Pauser = 'fault' | 'parent'
+
 export class ThreadHandle {
   readonly ordinal: number
   readonly name: string
@@ -44,6 +47,7 @@ export class ThreadHandle {
   readonly #pausing = new Set<() => void>() // Who no longer waits for it once it is paused.
   /** Who waits for an answer. A race with `ended` would keep every answer until the thread ends. */
   readonly #asking = new Set<() => void>()
+  readonly #pausers = new Set<Pauser>()
   #hasEnded = false
 
   constructor(ordinal: number, name: string, control: SharedArrayBuffer, remote: ThreadControl, worker?: Worker, ended?: Promise<void>) {
@@ -111,8 +115,13 @@ export class ThreadHandle {
     return Atomics.load(this.#words, turnsAt)
   }
 
+  isPausedBy(pauser: Pauser): boolean {
+    return this.#pausers.has(pauser)
+  }
+
   /** Resolves once the thread is paused. Returns false if it is in a long turn, in which case it pauses after that turn. */
-  async pause(): Promise<boolean> {
+  async pause(pauser: Pauser = 'fault'): Promise<boolean> {
+    this.#pausers.add(pauser)
     Atomics.compareExchange(this.#words, pauseAt, 0, 1)
     for (const paused of this.#pausing) paused()
     void this.remote.hold().catch(() => undefined) // A busy thread sees the flag itself.
@@ -123,7 +132,9 @@ export class ThreadHandle {
     return Atomics.load(this.#words, parkedAt) === 1
   }
 
-  resume(): void {
+  resume(pauser: Pauser = 'fault'): void {
+    this.#pausers.delete(pauser)
+    if (this.#pausers.size > 0) return
     Atomics.compareExchange(this.#words, pauseAt, 1, 0)
     Atomics.notify(this.#words, pauseAt)
   }
@@ -211,4 +222,15 @@ export function introduce(a: ThreadHandle, b: ThreadHandle): void {
 function takeRest(port: MessagePort): void {
   for (let rest = receiveMessageOnPort(port); rest !== undefined; rest = receiveMessageOnPort(port)) port.emit('message', rest.message)
   port.close()
+}
+
+/** Stops the children that these actors, which have ended in the thread `except`, had in other threads. */
+export function stopChildren(threads: readonly ThreadHandle[], parents: ReadonlySet<string>, except: ThreadHandle): void {
+  for (const handle of threads.filter(other => other !== except)) {
+    for (const [address, { parent }] of handle.actors) {
+      if (!parents.has(parent)) continue
+      void handle.remote.stop(address, `parent ${parent} ended`).catch(() => undefined)
+      handle.resume('parent')
+    }
+  }
 }

@@ -68,5 +68,13 @@ export const podRows: readonly Row[] = [
     forMs: 15_000,
     afterwards
   },
+  {
+    fault: { action: 'pause' },
+    aims: [pods],
+    isCostly: true,
+    forMs: 15_000,
+    mend: 'resume',
+    isWell: unless(({ ready, started }) => started && !ready)
+  },
   { fault: { action: 'fail-pull' }, aims: [pods], isWell: pulls }
 ]

@@ -25,6 +25,8 @@ export interface ProcessHost {
   /** The programs that the shell has, by name. */
   readonly programs: ReadonlyMap<string, Program>
   clusterMs(): number
+  /** What to wait for, if the container is paused. */
+  resumed(): Promise<void> | undefined
   /** Waits on the cluster's clock, or until the signal aborts. */
   sleep(delayMs: number, signal: AbortSignal): Promise<void>
   /** Runs a program of the image. */

@@ -77,6 +77,10 @@ export class Process {
     return this.table.isBusyBox
   }
 
+  get #isPaused(): boolean {
+    return this.host.resumed() !== undefined
+  }
+
   get name(): string {
     return baseName(this.argv[0] ?? '')
   }
@@ -146,11 +150,13 @@ export class Process {
   /** Lets other containers run. Every loop whose length a script decides must call it. */
   async breathe(): Promise<void> {
     await this.table.rest()
+    if (this.#isPaused) await this.host.resumed()
     this.check()
   }
 
   async wait<T>(work: Promise<T>): Promise<T> {
     const value = await unlessAborted(work, this.signal)
+    if (this.#isPaused) await this.host.resumed()
     this.check()
     return value as T
   }
@@ -158,6 +164,7 @@ export class Process {
   async sleep(delayMs: number, signal = this.signal): Promise<void> {
     for (let leftMs = delayMs; leftMs > 0 && !signal.aborted; leftMs -= longestSleepMs)
       await this.host.sleep(Math.min(leftMs, longestSleepMs), signal)
+    if (this.#isPaused) await this.host.resumed()
     this.check()
   }
 
@@ -170,6 +177,7 @@ export class Process {
     try {
       this.check()
       const value = await work(controller.signal, abort)
+      if (this.#isPaused) await this.host.resumed()
       this.check()
       return value
     } finally {
@@ -267,6 +275,7 @@ export class Process {
   async read(stream: Stream, signal = this.signal): Promise<string | undefined> {
     await this.breathe()
     const bytes = await stream.read(signal)
+    if (this.#isPaused) await this.host.resumed()
     this.check()
     return bytes
   }

@@ -1,0 +1,81 @@
+// Freezes all containers of a node, or one of them. It uses the freezer of cgroup v2 if the node has such a cgroup, and SIGSTOP otherwise.
+// The freezer of v1 is not used: its processes survive SIGKILL, and would stay forever if nobody were left to thaw them.
+//
+// Guarantee: a frozen container can be killed, and one that was frozen by itself stays frozen when its node is thawed.
+
+import * as fs from 'node:fs'
+import { constants } from 'node:os'
+import * as path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { unless } from '../../directories/index.js'
+import { isStopped, pidsIn, processesOfContainer } from './processes.js'
+
+interface Node {
+  fromOutside(inside: string): string
+  kill(signal: number, ...pids: readonly number[]): void
+}
+
+const { SIGSTOP, SIGCONT } = constants.signals
+const allOfNode = -1 // For kill(2): every process of its pid namespace but the first.
+const stopTriesMax = 300
+const betweenTriesMs = 10
+
+export class Freezer {
+  readonly #node: Node
+  readonly #directory: string | undefined
+  /** The processes that were sent SIGSTOP, by the name of their container. */
+  readonly #stopped = new Map<string, Set<number>>()
+
+  /** `directory` is the node's cgroup, if it has one of version 2. */
+  constructor(node: Node, directory: string | undefined) {
+    this.#node = node
+    this.#directory = directory
+  }
+
+  setNodeFrozen(isFrozen: boolean): void {
+    if (this.#setCgroupFrozen('.', isFrozen)) return
+    if (isFrozen || this.#stopped.size === 0) return this.#node.kill(isFrozen ? SIGSTOP : SIGCONT, allOfNode)
+    const stopped = new Set([...this.#stopped.values()].flatMap(pids => [...pids]))
+    try {
+      this.#node.kill(SIGCONT, ...pidsIn(this.#node.fromOutside('/proc')).filter(pid => !stopped.has(pid)))
+    } catch {
+      // The node has ended, and its processes with it.
+    }
+  }
+
+  /** `pid` is the container's first process, in the node's namespace. */
+  async setContainerFrozen(name: string, pid: number, isFrozen: boolean): Promise<void> {
+    if (this.#setCgroupFrozen(name, isFrozen)) return
+    if (isFrozen) return this.#stop(name, pid)
+    // Children continue first, so that no parent finds its child stopped.
+    this.#node.kill(SIGCONT, ...[...(this.#stopped.get(name) ?? [])].reverse())
+    this.forget(name)
+  }
+
+  forget(name: string): void {
+    this.#stopped.delete(name)
+  }
+
+  /** A process may fork before the signal reaches it, so this repeats until it finds no new process and none that runs. */
+  async #stop(name: string, first: number): Promise<void> {
+    const proc = this.#node.fromOutside('/proc')
+    const stopped = this.#stopped.get(name) ?? new Set()
+    this.#stopped.set(name, stopped)
+    for (let tries = 0; this.#stopped.get(name) === stopped; tries++) {
+      const running = [...stopped].filter(pid => !isStopped(proc, pid))
+      running.push(...processesOfContainer(proc, first).filter(pid => !stopped.has(pid)))
+      if (running.length === 0) return
+      if (tries === stopTriesMax) throw new Error(`${running.length} processes of the container did not stop`)
+      for (const pid of running) stopped.add(pid)
+      this.#node.kill(SIGSTOP, ...running)
+      await sleep(betweenTriesMs)
+    }
+  }
+
+  /** Returns false if there is no freezer, which came with Linux 5.2. */
+  #setCgroupFrozen(child: string, isFrozen: boolean): boolean {
+    if (this.#directory === undefined) return false
+    const file = path.join(this.#directory, child, 'cgroup.freeze')
+    return unless(['ENOENT'], () => fs.writeFileSync(file, isFrozen ? '1' : '0', { flag: 'r+' }))
+  }
+}
