@@ -39,10 +39,11 @@ const releases = [
     module: 'kabuki/actors',
     values: 'ask defineController defineSystem doubt record refuse sleep start',
     types: 'Actor<object> Address<object> Client Context<object> Controller Facts Flow KubernetesObject Outcome<number> Refusal System'
-  }
+  },
+  { release: '45ac9b6c', module: 'kabuki/actors', values: 'until', types: '' }
 ] as const
 
-const wordsOf = (text: string): string[] => text.split(/\s+/)
+const wordsOf = (text: string): string[] => text.match(/\S+/g) ?? []
 
 const programOf = ({ module, values, types }: (typeof releases)[number]): string => `import * as it from '${module}'
   export const values = [${wordsOf(values).map(name => `it.${name}`)}]

@@ -23,7 +23,9 @@ import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 const released = fileURLToPath(new URL('../../../test/e2e/released/', import.meta.url))
 const read = (file: string): Buffer => readFileSync(path.join(released, file))
 const listIn = (file: string): string[] => read(file).toString().trim().split(/[,\n]/)
-const laterReleases = ['f9b3146d', '9facf667']
+/** These also recorded the fields of their status, and the exports of `kabuki/actors`. */
+const recentReleases = ['9facf667', '45ac9b6c'] as const
+const laterReleases = ['f9b3146d', ...recentReleases] as const
 const rarely = { timeout: 300_000, skip: unlessLong }
 const exported =
   'Chaos ClusterClock Codec Journal NotRunning Runtime callControl canListen claimAddresses claimDataDir controlSocketPath ensurePki freePort ' +
@@ -32,7 +34,7 @@ const exported =
 t.test('exported names', async t => {
   for (const name of [...exported.split(' '), ...laterReleases.flatMap(release => listIn(`${release}/exports.txt`))])
     t.ok(name in kabuki, name)
-  for (const name of listIn('9facf667/exports-actors.txt')) t.ok(name in actors, name)
+  for (const name of recentReleases.flatMap(release => listIn(`${release}/exports-actors.txt`))) t.ok(name in actors, name)
 })
 
 t.test('commands and their flags', rarely, async t => {
@@ -100,7 +102,7 @@ async function nothingRolls(t: Test, cluster: TestCluster, release: string): Pro
     }
     const found = (await list([...workloads, 'apps/v1/ControllerRevision', 'v1/Pod']))
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-      .filter(({ metadata }) => !metadata.name?.startsWith('yearly-')) // The CronJob of 9facf667 runs after each New Year.
+      .filter(({ metadata }) => !metadata.name?.startsWith('yearly-')) // The CronJob runs after each New Year.
       .map(({ kind, metadata, revision }) => `${kind} ${metadata.name} ${metadata.uid} ${revision ?? metadata.generation ?? '-'}`)
     t.strictSame(found.sort(), listIn(`${release}/workloads.txt`), `nothing rolls after ${what}`)
   }
@@ -148,9 +150,9 @@ t.test('fcfb5f8: a data directory', { timeout: 300_000 }, async t => {
 
 t.test('fcfb5f8: a saved state', rarely, async t => holds(t, await restored(t, 'fcfb5f8')))
 
-// f9b3146d and 9facf667 ------------------------------------------------------------------------------------
+// The later releases ---------------------------------------------------------------------------------------
 
-/** What differs between the data of the two releases. */
+/** What differs between the data of the releases. 45ac9b6c has the same objects as 9facf667. */
 const shops = {
   f9b3146d: {
     largeHash: '0c34f6b4fe48ee5cd6fa243176017f148dfa1efb71a22cb1b2068db04a27fd2b',
@@ -172,11 +174,12 @@ const shops = {
   }
 }
 
-async function holdsShop(t: Test, cluster: TestCluster, release: keyof typeof shops): Promise<void> {
+async function holdsShop(t: Test, cluster: TestCluster, release: (typeof laterReleases)[number]): Promise<void> {
+  const shop = shops[release === '45ac9b6c' ? '9facf667' : release]
   const { items } = await cluster.get('-n', 'shop', 'tills,secrets,configmaps,cronjobs,statefulsets,rolebindings,roles,pvc,pods')
   const named = Object.fromEntries(items.map(item => [`${item.kind}/${item.metadata.name}`, item]))
   t.hasStrict(named, {
-    ...shops[release].objects,
+    ...shop.objects,
     'Secret/password': { data: { word: btoa('sesame') } },
     'ConfigMap/settings': { data: { colour: 'blue' } },
     'StatefulSet/ledger': { spec: { replicas: 2 } },
@@ -185,7 +188,7 @@ async function holdsShop(t: Test, cluster: TestCluster, release: keyof typeof sh
     'Pod/keeper': { spec: { nodeName: 'worker-1' } }
   })
   const large = createHash('sha256').update(named['ConfigMap/large'].data['big.txt']).digest('hex')
-  t.equal(large, shops[release].largeHash)
+  t.equal(large, shop.largeHash)
   await nothingRolls(t, cluster, release)
 }
 
@@ -232,28 +235,30 @@ function fieldsOf(value: unknown, at = ''): string[] {
   return [at, ...Object.entries(value).flatMap(([name, part]) => fieldsOf(part, Array.isArray(value) ? `${at}[]` : `${at}.${name}`))]
 }
 
-t.test('9facf667: a data directory, with its volumes, its added node and the fields of its status', { timeout: 300_000 }, async t => {
-  const cluster = await unpacked(t, '9facf667')
-  await holdsVolumes(t, cluster)
-  await holdsShop(t, cluster, '9facf667')
-  const status = await cluster.status()
-  t.hasStrict(
-    status.actors.find(({ address }) => address === 'worker-3/kubelet'),
-    { state: 'running' }
-  )
-  await until(
-    'the status has every field',
-    async () => {
-      const fields = new Set(fieldsOf(JSON.parse(await cluster.kabukiOk('status', '-o', 'json'))))
-      const missing = listIn('9facf667/status-fields.txt').filter(field => !fields.has(field))
-      if (missing.length > 0) throw new Error(`it lacks ${missing.join(', ')}`)
-      return true
-    },
-    60_000
-  )
-})
+for (const release of recentReleases) {
+  t.test(`${release}: a data directory, with its volumes, its added node and the fields of its status`, { timeout: 300_000 }, async t => {
+    const cluster = await unpacked(t, release)
+    await holdsVolumes(t, cluster)
+    await holdsShop(t, cluster, release)
+    const status = await cluster.status()
+    t.hasStrict(
+      status.actors.find(({ address }) => address === 'worker-3/kubelet'),
+      { state: 'running' }
+    )
+    await until(
+      'the status has every field',
+      async () => {
+        const fields = new Set(fieldsOf(JSON.parse(await cluster.kabukiOk('status', '-o', 'json'))))
+        const missing = listIn(`${release}/status-fields.txt`).filter(field => !fields.has(field))
+        if (missing.length > 0) throw new Error(`it lacks ${missing.join(', ')}`)
+        return true
+      },
+      60_000
+    )
+  })
 
-t.test('9facf667: a saved state', rarely, async t => holdsShop(t, await restored(t, '9facf667'), '9facf667'))
+  t.test(`${release}: a saved state`, rarely, async t => holdsShop(t, await restored(t, release), release))
+}
 
 t.test('9facf667: a trace', async t => {
   const count = traceCounter('9facf667')
@@ -261,9 +266,15 @@ t.test('9facf667: a trace', async t => {
   t.ok(count('message') > 0)
 })
 
+t.test('45ac9b6c: a trace', async t => {
+  const count = traceCounter('45ac9b6c')
+  t.strictSame(['actor', 'object', 'watch', 'load', 'note'].map(count), [114, 312, 133, 79, 9])
+  t.ok(count('message') > 0)
+})
+
 // Upgrades -------------------------------------------------------------------------------------------------
 
-for (const release of ['fcfb5f8', 'f9b3146d', '9facf667'] as const) {
+for (const release of ['fcfb5f8', ...laterReleases] as const) {
   t.test(`${release}: upgraded step by step to the latest Kubernetes`, { ...rarely, timeout: 600_000 }, async t => {
     const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-released-'))
     t.teardown(() => rmSync(folder, { recursive: true, force: true }))
