@@ -1,11 +1,26 @@
-// Garbage: a full collection of this thread's heap, on request.
+// Runs a full garbage collection in this thread, for garbage that V8 would keep for too long.
 
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
+const threadExitsPerCollection = 16
+
+let collect: (() => void) | undefined
+let threadExits = 0
+
 export function collectGarbage(): void {
-  setFlagsFromString('--expose-gc')
-  const collect = runInNewContext('globalThis.gc') as (() => void) | undefined // Another thread may just have reset the flag.
-  setFlagsFromString('--no-expose-gc') // V8 takes no compiled code from a time when it had other options.
+  if (collect === undefined) {
+    setFlagsFromString('--expose-gc')
+    collect = runInNewContext('globalThis.gc') as typeof collect // Another thread may just have reset the flag.
+    setFlagsFromString('--no-expose-gc') // While a flag differs, threads that start cannot use their code cache.
+  }
   collect?.()
+}
+
+/**
+ * A thread that has exited leaves its shared buffers and its Worker to the main thread. V8 counts neither as memory pressure, so it would
+ * let hundreds pile up. They take two full collections to free, because comlink's finalizer keeps the Worker during the first.
+ */
+export function collectAfterThreadExit(): void {
+  if (++threadExits % threadExitsPerCollection === 0) setImmediate(collectGarbage)
 }

@@ -11,6 +11,7 @@ import { ClusterClock, clockBytes, machineMs } from './clocks/clock.js'
 import { Timekeeper } from './clocks/timekeeper.js'
 import { controlBytes, type Directory, type Epitaph, type SpawnRequest, type ThreadReport } from './directory.js'
 import { undoUnsynced } from './disk/journal.js'
+import { collectAfterThreadExit } from './garbage.js'
 import { type NetworkFaults, noFaults } from './links/network-faults.js'
 import { LogFile } from './log-file.js'
 import { clientAddress, performing } from './main/client.js'
@@ -379,6 +380,7 @@ export class Runtime implements Directory {
     this.#epitaphs.set(handle.ordinal, { reason, addresses: reason === 'empty' ? [] : [...dead.keys()] })
     if (this.#epitaphs.size > epitaphsKept) this.#epitaphs.delete(this.#epitaphs.keys().next().value as number)
     for (const address of dead.keys()) this.#forget(handle, address, reason)
+    if (!this.#stopping) collectAfterThreadExit()
     if (this.#stopping || reason === 'empty') return
     for (const [address, { parent }] of dead) {
       const home = this.where.of(parent)

@@ -54,6 +54,18 @@ test('every thread has a worker of its own, and says what runs in it', async (t,
   t.ok(status.slice(1).every(({ heapUsedBytes }) => heapUsedBytes > 1_000_000))
 })
 
+test('the main thread frees what killed threads leave behind', async (t, h) => {
+  const killsMax = 48 // Three collections. On its own, V8 waits for hundreds of kills.
+  let isFreed = false
+  const registry = new FinalizationRegistry(() => (isFreed = true))
+  for (let kills = 0; kills < killsMax && !isFreed; kills++) {
+    await h.start(a)
+    if (kills === 0) registry.register(h.runtime.where.named(a)?.worker as object, undefined)
+    await h.kill({ thread: a })
+  }
+  t.ok(isFreed)
+})
+
 test('the main thread keeps no facts of ports, whose end it does not track', async (t, h) => {
   await h.start(a)
   for (const address of [a, `${a}:http`]) await h.runtime.shown(address, { listeners: 1 }, 0)
