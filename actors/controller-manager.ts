@@ -5,8 +5,8 @@
 // names, shared with the others. A controller that dies is started again, after a back-off, unless chaos keeps it down.
 // Where several processes are one cluster, the controllers that set up a process's own network need no Lease, and run all the time.
 //
-// All controllers run in their manager's thread. Most watch the same kinds: a change comes once to a thread, and is read once for all who watch there
-// (lib/runtime/threads/links/codec.ts), each with rights of its own. And a manager that hangs, and loses its Lease, has no controllers that go on.
+// By default the controllers run in their manager's thread. Most of them watch the same kinds, and a thread receives and parses each change
+// only once (lib/runtime/threads/links/codec.ts). With `controllerThreads`, each runs in a thread that is named after its address.
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
 import { ApiClient, type ApiRef, BackOff, Elector, electionDefaults, identityOf } from '../lib/kubernetes/client/index.js'
@@ -36,6 +36,7 @@ export interface ControllerManagerArgs {
   readonly options?: Partial<ControllerOptions>
   /** Names, as `--controllers` has them. Default: all. */
   readonly controllers?: readonly string[]
+  readonly controllerThreads?: 'each'
   /** Addresses of controllers; set by its supervisor. */
   readonly keptDown?: readonly string[]
   /** Identifies the process when several processes form one cluster. */
@@ -124,6 +125,8 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
     const definition = state.children.get(address)
     if (definition === undefined) return
     state.children.delete(address)
+    // A notice from another thread may be about a controller of the previous manager. Ours would then run on, even without the Lease.
+    if (state.args.controllerThreads === 'each') ctx.stopActor(address, reason)
     ctx.log('controller ended', { controller: definition.name, reason })
     show(ctx, state)
     if (mayRun(state, definition)) ctx.run(restart(ctx, state, definition))
@@ -190,7 +193,8 @@ function start(ctx: ManagerContext, state: ManagerState, definition: ControllerD
   if (state.held.includes(address)) return
   children.set(address, definition)
   const { apiservers, options } = args
-  ctx.spawn(address, controller, { name: definition.name, apiservers, manager: ctx.self, ...(options === undefined ? {} : { options }) })
+  const place = args.controllerThreads === 'each' ? { thread: address } : undefined
+  ctx.spawn(address, controller, { name: definition.name, apiservers, manager: ctx.self, ...(options && { options }) }, place)
   show(ctx, state)
   for (const name of definition.needs) {
     const needed = controllerNamed(name)

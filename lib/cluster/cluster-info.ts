@@ -7,6 +7,7 @@ import type { Membership } from './members/membership.js'
 /** Enough to find and call the cluster's actors. */
 export interface ClusterActors {
   readonly runtime: ClusterRuntime
+  readonly shape: ClusterShape
   /** Changes when nodes are added or removed. */
   readonly plan: ClusterPlan
   readonly isStopping: boolean
@@ -14,7 +15,6 @@ export interface ClusterActors {
 
 export interface ClusterInfo extends ClusterActors {
   readonly id: string
-  readonly shape: ClusterShape
   readonly dataDir: string
   readonly kubeconfig: string
   readonly apiUrl: string

@@ -27,7 +27,7 @@ type Layout = Partial<Pick<ClusterShape, 'threads' | 'nodeThreads'>>
 export function bundleOf(actor: string, { threads, nodeThreads }: Layout): string {
   if (threads === 'one' && actor === 'store') return 'control-plane' // The store starts first.
   if (nodeThreads === 'one' && actor === 'kube-proxy') return 'kubelet' // Either may start first.
-  return actor
+  return actor === 'controller' ? 'controller-manager' : actor
 }
 
 /** An actor `name:URL` comes from a user's module, which only the roster can load. */

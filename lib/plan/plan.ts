@@ -184,7 +184,8 @@ function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
     ...(ground.isAdvertised && { isAdvertised: true }),
     ...(ground.authority && { authority: ground.authority })
   }
-  return { apiservers: apiserversOf(shape, ground), controllers: shape.controllers, options, ...startIdOf(shape, ground) }
+  const threads = ground.hasThreads === true && shape.controllerThreads === 'each' && { controllerThreads: shape.controllerThreads }
+  return { apiservers: apiserversOf(shape, ground), controllers: shape.controllers, options, ...threads, ...startIdOf(shape, ground) }
 }
 
 const schedulerArgs = (shape: ClusterShape, ground: ClusterGround) => ({

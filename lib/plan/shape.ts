@@ -84,6 +84,8 @@ export interface ClusterShape {
   readonly threads: 'each' | 'one'
   /** With `one`, the first eight nodes' kubelets and kube-proxies share a thread. This saves memory, but a hang stops them all. */
   readonly nodeThreads: 'each' | 'one'
+  /** With `each`, every controller has its own thread instead of its manager's. Controllers then run in parallel, and use more memory. */
+  readonly controllerThreads: 'each' | 'one'
 }
 
 export const defaultShape: ClusterShape = {
@@ -126,5 +128,6 @@ export const defaultShape: ClusterShape = {
   advertiseAddress: undefined,
   allowHostPorts: [],
   threads: 'each',
-  nodeThreads: 'each'
+  nodeThreads: 'each',
+  controllerThreads: 'one'
 }

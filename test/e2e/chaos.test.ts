@@ -3,7 +3,7 @@
 
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { unlessLong } from '../long.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
 
@@ -30,10 +30,13 @@ t.test('wrong use: what is wrong', async t => {
   t.match(stderr, /there is no fault "meteor"\. Use a list of kill, 'kill --power', pause, cut, partition, slow/)
 })
 
-const skip = unlessLong
-t.test(`${seconds} s of chaos break no promise`, { timeout: timeoutMs + 120_000, skip }, async t => {
+const rarely = { timeout: timeoutMs + 120_000, skip: unlessLong }
+t.test(`${seconds} s of chaos break no promise`, rarely, t => survivesChaos(t, []))
+t.test('the same holds with a thread for each controller', rarely, t => survivesChaos(t, ['--controller-threads', 'each']))
+
+async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
   const twice = ['--apiservers', '2', '--controller-managers', '2', '--schedulers', '2']
-  const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--node-grace', '5s', ...twice] })
+  const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--node-grace', '5s', ...twice, ...flags] })
   t.teardown(() => cluster.end('SIGKILL'))
   const args = ['chaos', 'run', '--check', '--for', `${seconds}s`, '--seed', String(seed), '--data-dir', cluster.dataDir, '-o', 'json']
   const { code, stdout, stderr } = await runNode([command, ...args], {}, timeoutMs)
@@ -51,7 +54,9 @@ t.test(`${seconds} s of chaos break no promise`, { timeout: timeoutMs + 120_000,
     actors.filter(({ state }) => state === 'paused' || state === 'held'),
     []
   )
-})
+  const hasOwnThreads = actors.some(({ actor, address, thread }) => actor === 'controller' && thread === address)
+  t.equal(hasOwnThreads, flags.includes('--controller-threads'))
+}
 
 t.test('interrupted, it heals before it leaves, and leaves no namespace', { timeout: 120_000, skip: unlessLong }, async t => {
   const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--zones', 'a,b', '--node-grace', '3s'] })

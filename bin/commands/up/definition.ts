@@ -99,6 +99,11 @@ function components(up: Command): void {
     .option('--apiservers <n>', 'number of API servers', count(1, 3), 1)
     .option('--controller-managers <n>', 'number of controller managers, with one leader; use 0 to run your own', count(0, 3), 1)
     .option('--controllers <names>', 'comma-separated controllers to run; * means all, and -name excludes one; default: *')
+    .addOption(
+      new Option('--controller-threads <how>', 'whether the controllers have a thread each, or share their manager’s')
+        .choices(['each', 'one'])
+        .default('one')
+    )
     .option('--schedulers <n>', 'number of schedulers, with one leader; use 0 to run your own', count(0, 3), 1)
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration with profiles, plugins, weights and arguments', filePath)
     .option('--scheduler-plugin <module>', 'a JS module (trusted code) that filters or scores nodes; repeatable', several)

@@ -26,6 +26,7 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
   readonly proxyMode: ProxyMode
   readonly allowHostPorts?: readonly number[]
   readonly nodeThreads: 'each' | 'one'
+  readonly controllerThreads: 'each' | 'one'
   readonly controllerManagers: number
   readonly schedulers: number
   readonly schedulerConfig?: string
@@ -116,6 +117,7 @@ const shapeOf = (options: UpOptions): ClusterOptions => ({
   proxyMode: options.proxyMode,
   ...(options.allowHostPorts === undefined ? {} : { allowHostPorts: options.allowHostPorts }),
   nodeThreads: options.nodeThreads,
+  controllerThreads: options.controllerThreads,
   ...(options.enableAdmissionPlugins === undefined ? {} : { admissionPlugins: [options.enableAdmissionPlugins] }),
   controllerManagers: options.controllerManagers,
   schedulers: options.schedulers,

@@ -91,18 +91,20 @@ export class Survey {
     // A new thread has its place before its actor runs, and a trace would miss a pause that came in between.
     const hasStarted = (): boolean => (address === dnsActor ? runtime.facts : runtime.where).of(address) !== undefined
     for (const untilMs = performance.now() + startMs; !hasStarted() && performance.now() < untilMs; ) await sleep(lookMs)
+    await runtime.where.of(address)?.report() // A controller's new thread responds once it has loaded.
   }
 
   /** Their names are asked for: to load their code would cost this thread megabytes. */
   async #learnControllers(): Promise<void> {
-    const { runtime, plan } = this.#cluster
+    const { runtime, plan, shape } = this.#cluster
     const managers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === managerActor))
     const unknown = managers.filter(({ address }) => !this.#asked.has(address) && this.#states.stateOf(address) === 'running')
     const learn = async ({ address: parent, thread }: Omit<Part, 'parent'>): Promise<void> => {
       const answer = await runtime.call(parent as Ref<ControllerManagerProtocol>, askMs, 'controllers')
       if (!answer.ok) return
       this.#asked.add(parent)
-      this.#targets.expect(answer.value.map(address => ({ address, actor: 'controller', thread, parent })))
+      const threadOf = (address: string): string => (shape.controllerThreads === 'each' ? address : thread)
+      this.#targets.expect(answer.value.map(address => ({ address, actor: 'controller', thread: threadOf(address), parent })))
     }
     await Promise.all(unknown.map(learn))
   }

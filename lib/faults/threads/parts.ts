@@ -77,7 +77,16 @@ export class Parts {
     if (isPowerChanged) await this.#cast.silenced?.(this.#conditions.unpowered)
     this.#tellSupervisors(this.#conditions.parts)
     await nextTurn() // Supervisors take their turn, so what they start has its place.
-    await this.#setPauses()
+    await this.#includingLateThreads(() => this.#setPauses())
+  }
+
+  /** In its last turn, a manager may start a controller in a new thread. Applying the fault again stops that thread too. */
+  async #includingLateThreads(apply: () => Promise<void>): Promise<void> {
+    const { where } = this.#cast.runtime
+    const before = new Set(where.threads)
+    await apply()
+    await nextTurn()
+    if (where.threads.some(thread => !before.has(thread) && thread.actors.get(thread.name)?.actor === 'controller')) await apply()
   }
 
   /** What has no power is killed: it must not wake up to stop in good order. */
@@ -176,14 +185,17 @@ export class Parts {
   async kill(act: Kill): Promise<string> {
     const { runtime } = this.#cast
     const target = this.targets.named(act.target)
-    const threads = target.threads.filter(thread => !this.#hasNoPower(thread))
-    const actors = target.actors.filter(actor => !runtime.where.isSilent(actor))
-    if (act.power) await runtime.outages.begin(threads, actors)
-    else await this.#end(threads, actors, 'killed')
+    if (act.power) await this.#includingLateThreads(() => runtime.outages.begin(...this.#poweredIn(act.target)))
+    else await this.#end(...this.#poweredIn(act.target), 'killed')
     const lostBytes = act.power ? await runtime.cutPower(target.parts.map(({ address }) => address)) : 0
     // Only the disks of actors are examined, so a zero would say nothing about the volumes of pods.
     const lost = lostBytes > 0 ? `, ${lostBytes} unsaved bytes lost` : ''
     return `killed ${target.kind} ${target.name}${lost}; ${this.#returnOf(target, act)}`
+  }
+
+  #poweredIn(name: string): [threads: string[], actors: string[]] {
+    const { threads, actors } = this.targets.named(name)
+    return [threads.filter(thread => !this.#hasNoPower(thread)), actors.filter(actor => !this.#cast.runtime.where.isSilent(actor))]
   }
 
   #returnOf({ name, kept }: Target, act: Kill): string {

@@ -68,10 +68,9 @@ export class Targets {
     const own = onMachine.get(machineOf(name)) ?? []
     if (machines.has(name)) return target('machine', own, thread => machineOf(thread) === name)
     const within = inThread.get(name)
-    if (within !== undefined) return target('thread', within, () => true)
-    // A manager that hangs has no controllers that go on.
-    const family = own.filter(({ address, actor, parent }) => address === name || (parent === name && actor === 'controller'))
-    if (family.some(({ address }) => address === name)) return target('actor', family, () => false)
+    if (within !== undefined) return target('thread', withControllers(within, own), () => true)
+    const actor = own.find(({ address }) => address === name)
+    if (actor !== undefined) return target('actor', withControllers([actor], own), thread => thread !== actor.thread)
     throw new Error(`there is no actor, thread or machine ${JSON.stringify(name)}: \`kabuki status\` lists them`)
   }
 
@@ -129,6 +128,12 @@ export class Targets {
     this.#index = { running, components, parts, machines, onMachine, inThread }
     return this.#index
   }
+}
+
+/** A manager and its controllers stand for one process, so a fault on the manager hits them in whichever thread they run. */
+function withControllers(parts: readonly Part[], onMachine: readonly Part[]): Part[] {
+  const hit = new Set(parts.map(({ address }) => address))
+  return [...parts, ...onMachine.filter(({ address, actor, parent }) => actor === 'controller' && hit.has(parent) && !hit.has(address))]
 }
 
 function grouped(parts: readonly Part[], keyOf: (part: Part) => string): Map<string, Part[]> {
