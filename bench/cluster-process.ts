@@ -19,17 +19,24 @@ const portSpan = 8_000
 const stopTimeoutMs = 10_000
 const controlTimeoutMs = 600_000 // On a busy machine, an advance of the clock can take minutes.
 
+interface Started {
+  readonly kubeconfig: string
+  readonly page: string
+}
+
 export class ClusterProcess {
   readonly kubeconfig: string
+  readonly pageUrl: string
   readonly dataDir: string
   /** From the start of the process to its word that the cluster is ready. */
   readonly readyMs: number
   readonly pid: number
   readonly #child: ChildProcess
 
-  private constructor(child: ChildProcess, kubeconfig: string, dataDir: string, readyMs: number) {
+  private constructor(child: ChildProcess, { kubeconfig, page }: Started, dataDir: string, readyMs: number) {
     this.#child = child
     this.kubeconfig = kubeconfig
+    this.pageUrl = page
     this.dataDir = dataDir
     this.readyMs = readyMs
     this.pid = child.pid as number
@@ -41,7 +48,7 @@ export class ClusterProcess {
 
   /** By the `kabuki` command of any checkout, on the Node that runs the bench. */
   static async startBy(
-    command: string,
+    command: string | readonly string[],
     options: readonly string[],
     env = process.env,
     dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
@@ -50,7 +57,8 @@ export class ClusterProcess {
     const startedMs = performance.now()
     const args = ['up', '--output', 'json', '--data-dir', dataDir, '--port', port, ...options]
     const PATH = [path.dirname(process.execPath), env.PATH].join(path.delimiter) // The command takes `node` from there.
-    const child = spawn(command, args, { env: { ...env, PATH }, stdio: ['ignore', 'pipe', 'inherit'] })
+    const [program = '', ...words] = [command, args].flat()
+    const child = spawn(program, words, { env: { ...env, PATH }, stdio: ['ignore', 'pipe', 'inherit'] })
     const said = await new Promise<string>((resolve, reject) => {
       let text = ''
       child.on('error', reject)
@@ -61,7 +69,7 @@ export class ClusterProcess {
       })
     })
     const readyMs = performance.now() - startedMs
-    return new ClusterProcess(child, (JSON.parse(said) as { kubeconfig: string }).kubeconfig, dataDir, readyMs)
+    return new ClusterProcess(child, JSON.parse(said) as Started, dataDir, readyMs)
   }
 
   status(): Promise<ClusterStatus> {

@@ -1,0 +1,51 @@
+// controller-threads: what `--controller-threads each` costs, compared with the default.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Client } from '../lib/testing/index.js'
+import { type ClusterProcess, withCluster } from './cluster-process.js'
+import { residentBytes } from './processor.js'
+import { type Figure, inRounds, type Scenario } from './scenario.js'
+import { web } from './week-workload.js'
+
+const rounds = 3
+const replicas = 100
+/** By then, the controllers with a delayed start run, and V8 has collected the garbage of their start. */
+const restMs = 20_000
+const timeoutMs = 300_000
+
+export const controllerThreads: Scenario = {
+  name: 'controller-threads',
+  what: 'a default cluster with a Deployment and a Service, and a thread for each controller; peer: the same with one thread for all',
+  marks: [],
+  run() {
+    const side = (how: string) => () => withCluster(['--ephemeral', '--controller-threads', how], measure)
+    return inRounds(rounds, side('each'), side('one'))
+  }
+}
+
+async function measure(cluster: ClusterProcess): Promise<Figure[]> {
+  const startCpuMs = cluster.cpuMs()
+  const client = new Client(cluster.kubeconfig)
+  const cpuMsToScale = async (count: number): Promise<number> => {
+    const beforeMs = cluster.cpuMs()
+    await client.apply({ ...web(0), spec: { ...web(0).spec, replicas: count } })
+    await client.until(web(0), now => now?.status?.readyReplicas === count, { timeoutMs })
+    return cluster.cpuMs() - beforeMs
+  }
+  try {
+    const spec = { selector: { app: 'web' }, ports: [{ port: 80 }] }
+    await client.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec })
+    const firstCpuMs = await cpuMsToScale(3)
+    await sleep(restMs)
+    const { actors } = await cluster.status()
+    return [
+      { name: 'running controllers', unit: 'count', value: actors.filter(({ actor }) => actor === 'controller').length },
+      { name: 'memory', unit: 'MB resident', value: residentBytes(cluster.pid) / 1e6, isCost: true },
+      { name: 'start', unit: 'ms of CPU time', value: startCpuMs, isCost: true },
+      { name: 'first three pods', unit: 'ms of CPU time', value: firstCpuMs, isCost: true },
+      { name: `scaling to ${replicas} pods`, unit: 'ms of CPU time', value: await cpuMsToScale(replicas), isCost: true }
+    ]
+  } finally {
+    client.close()
+  }
+}

@@ -1,0 +1,144 @@
+// kills: whether memory levels off while every kind of component is killed again and again.
+//
+// A kill frees whatever its thread has leaked. So one store member, one API server and one node are spared, and their heaps are reported.
+// Events are deleted at each rollout. They expire only after an hour, so the stored data would otherwise grow for the whole run.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ActorLine } from '../lib/kubernetes/health/index.js'
+import { machineOf } from '../lib/runtime/actor/index.js'
+import { Client } from '../lib/testing/index.js'
+import { ClusterProcess, ownCommand } from './cluster-process.js'
+import { heapsOf, probing } from './heaps.js'
+import { median } from './measure.js'
+import { residentBytes } from './processor.js'
+import type { Figure, Scenario } from './scenario.js'
+import { web, workload } from './week-workload.js'
+
+const killsTotal = 3_000
+const killsPerPeriod = 500
+/** A container that is killed again and again waits minutes for its restart, so the pods are replaced. */
+const killsPerRollout = 250
+const pollMs = 50
+const recoveryTimeoutMs = 300_000
+const flags = ['--apiservers', '2']
+const spared = /^(control-0\/(store|apiserver)$|worker-1\/)/
+const kinds =
+  'store apiserver controller controller-manager scheduler container kubelet kube-proxy containers dns fabric dashboard node'.split(' ')
+/** The command tells the C library to return freed memory, which `node kabuki.js` cannot do. */
+const launches = { kabuki: [ownCommand], node: [process.execPath, ownCommand] }
+const growth = 'growth in the last third'
+
+export const kills: Scenario = {
+  name: 'kills',
+  what: `${killsTotal} kills of all kinds of component, in a cluster started by \`kabuki\` and in one started by \`node kabuki.js\``,
+  marks: Object.keys(launches).map(name => ({ figure: `${name}: ${growth}`, at: 'most', value: 3 })),
+  async run() {
+    const figures: Figure[] = []
+    for (const [name, command] of Object.entries(launches)) {
+      if (process.env.KABUKI_BENCH_PARTS?.split(',').includes(name) === false) continue
+      const cluster = await ClusterProcess.startBy(command, flags, { ...process.env, ...probing })
+      const client = new Client(cluster.kubeconfig)
+      try {
+        figures.push(...(await measure(cluster, client)).map(figure => ({ ...figure, name: `${name}: ${figure.name}` })))
+      } finally {
+        client.close()
+        await cluster.stop()
+      }
+    }
+    return figures
+  }
+}
+
+async function measure(cluster: ClusterProcess, client: Client): Promise<Figure[]> {
+  const killer = new Killer(cluster)
+  const [samples, heaps]: [number[], Figure[]] = [[], []]
+  for (const object of workload) await client.apply(object)
+  await (await fetch(cluster.pageUrl)).arrayBuffer() // The dashboard starts at its first request.
+  await rollOut(client, 0)
+  for (let done = 1; done <= killsTotal; done++) {
+    await retry(() => killer.killNext())
+    samples.push(residentBytes(cluster.pid) / 1e6)
+    if (done % killsPerRollout !== 0) continue
+    console.error(`${done} kills: ${Math.round(median(samples.slice(-killsPerRollout)))} MB`)
+    await rollOut(client, done)
+    await retry(async () => void (await client.request('DELETE', '/api/v1/namespaces/default/events')))
+    // The probe collects garbage, which would hide growth if it ran in between.
+    if (done !== killsPerRollout && done !== killsTotal) continue
+    for (const [thread, bytes] of Object.entries(await heapsOf(cluster)))
+      heaps.push({ name: `heaps of ${thread} after ${done} kills`, unit: 'MB', value: bytes / 1e6 })
+  }
+  const levelAt = (end: number): number => median(samples.slice(end - killsPerPeriod, end))
+  const ends = Array.from({ length: killsTotal / killsPerPeriod }, (_, period) => (period + 1) * killsPerPeriod)
+  return [
+    ...ends.map(end => ({ name: `kills ${end - killsPerPeriod + 1} to ${end}`, unit: 'MB resident', value: levelAt(end) })),
+    { name: growth, unit: '%', value: 100 * (levelAt(killsTotal) / levelAt((killsTotal * 2) / 3) - 1) },
+    ...heaps.sort((a, b) => a.name.localeCompare(b.name)),
+    ...kinds.map(kind => ({ name: `kills of ${kind}`, unit: 'count', value: killer.counts.get(kind) ?? 0 }))
+  ]
+}
+
+/** Kills every component and node in turn, and skips those that have not recovered from their last kill. */
+class Killer {
+  readonly counts = new Map<string, number>()
+  readonly #cluster: ClusterProcess
+  readonly #lastTurns = new Map<string, number>()
+  #turn = 0
+
+  constructor(cluster: ClusterProcess) {
+    this.#cluster = cluster
+  }
+
+  async killNext(): Promise<void> {
+    const lastTurn = ({ key }: Target): number => this.#lastTurns.get(key) ?? 0
+    const { actors } = await this.#cluster.status()
+    const [next] = actors
+      .filter(isTarget)
+      .flatMap(targetsOf)
+      .sort((a, b) => lastTurn(a) - lastTurn(b))
+    if (next === undefined) throw new Error('no component is running')
+    const { kind, target, key } = next
+    this.#lastTurns.set(key, ++this.#turn)
+    // A component that is resumed restarts without its supervisor's back-off.
+    const stayDown = kind !== 'container'
+    await this.#cluster.kill(target, { stayDown })
+    if (stayDown) await this.#cluster.resume(target)
+    this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1)
+  }
+}
+
+interface Target {
+  readonly kind: string
+  readonly target: string
+  /** What takes a turn. A container gets a new address at each restart, so the containers of a node share one turn. */
+  readonly key: string
+}
+
+function targetsOf({ actor, address }: ActorLine): Target[] {
+  const machine = machineOf(address)
+  const own = { kind: actor, target: address, key: actor === 'container' ? `${machine}/container` : address }
+  return actor === 'kubelet' ? [own, { kind: 'node', target: machine, key: machine }] : [own]
+}
+
+const isTarget = ({ actor, address, state, turns, ready, leader }: ActorLine): boolean =>
+  kinds.includes(actor) && !spared.test(address) && state === 'running' && turns > 0 && ready !== false && leader !== false
+
+/** A cluster that has stopped working would level off too, so each rollout must complete. */
+function rollOut(client: Client, version: number): Promise<void> {
+  return retry(async () => {
+    const { metadata, spec } = await client.apply(web(version)).then(() => client.read(web(version)))
+    await client.until(web(version), now => {
+      const { observedGeneration, replicas, updatedReplicas, readyReplicas } = now?.status ?? {}
+      return observedGeneration === metadata.generation && [replicas, updatedReplicas, readyReplicas].every(one => one === spec.replicas)
+    })
+  })
+}
+
+async function retry(attempt: () => Promise<void>): Promise<void> {
+  for (const untilMs = performance.now() + recoveryTimeoutMs; ; await sleep(pollMs)) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (performance.now() > untilMs) throw error
+    }
+  }
+}
