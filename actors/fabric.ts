@@ -34,7 +34,7 @@ import { joinHostPort } from '../lib/runtime/std/index.js'
 import type { ApiserverRef } from './apiserver.js'
 import type { DashboardProtocol } from './dashboard.js'
 import type { ClusterDnsProtocol } from './dns.js'
-import type { KubeProxyProtocol } from './kube-proxy.js'
+import type { KubeProxyArgs, KubeProxyProtocol } from './kube-proxy.js'
 import type { Revisable, SupervisorProtocol } from './supervisor.js'
 
 export interface FabricProtocol extends SocketsOwner, BackendWaiter, Revisable<FabricArgs> {
@@ -48,6 +48,7 @@ export interface FabricProtocol extends SocketsOwner, BackendWaiter, Revisable<F
 
 export interface FabricArgs {
   readonly nodes: readonly FabricNode[]
+  readonly proxyMode?: KubeProxyArgs['mode']
   /** Absent: the apiserver listens where its clients look for it. */
   readonly api?: { readonly listen: SocketAddress; readonly advertised?: SocketAddress; readonly apiservers: readonly FabricApiserver[] }
   /** The addresses of this machine's nodes and pods, which other machines are to reach. */
@@ -120,7 +121,7 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
       moved: new Map(),
       failing: new Set(),
       silentUntilMs: new Map(),
-      dnsRoutes: new DnsRoutes(ctx.random),
+      dnsRoutes: new DnsRoutes(ctx.random, args.proxyMode),
       hasDnsStarted: false,
       exposure: undefined,
       nextNode: 0,

@@ -15,7 +15,6 @@ import type { EndpointSlice, Node, Service } from '../lib/kubernetes/kinds/index
 import {
   AnsweredPorts,
   Balancer,
-  callService,
   Decisions,
   type Explanation,
   hasZoneHints,
@@ -26,14 +25,12 @@ import {
   type NodeView,
   type ProxyMode,
   pathOf,
-  probedRule,
   type ReportedListener,
   type Rule,
   reportedListener,
   reportedText,
   ruleName,
   rulesOf,
-  type ServiceCall,
   type ServiceListener,
   serviceOf,
   statusAnswer,
@@ -56,8 +53,6 @@ export interface KubeProxyProtocol extends SocketsHearer {
   listeners(): readonly ReportedListener[]
   /** Programs of the host find that listener elsewhere: an event of its service says so. */
   servedAt(moved: { readonly listener: ServiceListener; readonly at: SocketAddress }): void
-  /** Calls a Service as a client on this node would. `why` it was not answered is empty if it was. */
-  callService(call: ServiceCall): { readonly why: string }
 }
 
 export interface ProxiedConnection {
@@ -168,13 +163,6 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState> 
         return why === undefined ? [] : [{ service, why }]
       })
       return { node: args.node, mode: args.mode ?? 'iptables', rules: found, decisions: latest, others }
-    },
-    *callService(ctx, { args, services, byService }, call) {
-      const key = `${call.namespace}/${call.name}`
-      const service = services.store.get(key)
-      if (service === undefined) return { why: 'there is no such Service' }
-      const rule = probedRule(byService.get(key) ?? [], call.port, withoutRules(service))
-      return { why: typeof rule === 'string' ? rule : yield* callService(ctx.port(socketsPort), args.address, rule, call) }
     },
     listeners: (_ctx, state) =>
       state.services.synced && state.slices.synced ? listenersOf(state) : refuse('not ready', 'services are not known yet'),

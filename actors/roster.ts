@@ -9,6 +9,7 @@ export type { ControllerManagerProtocol } from './controller-manager.js'
 export type { DashboardProtocol } from './dashboard.js'
 export type { KubeProxyProtocol } from './kube-proxy.js'
 export type { KubeletProtocol } from './kubelet.js'
+export type { ProberArgs, ProberProtocol } from './prober.js'
 export type { ReconcilerProtocol } from './reconciler.js'
 export type { SupervisorProtocol } from './supervisor.js'
 
@@ -25,6 +26,7 @@ const sources = {
   fabric: async () => (await import('./fabric.js')).fabric,
   'kube-proxy': async () => (await import('./kube-proxy.js')).kubeProxy,
   kubelet: async () => (await import('./kubelet.js')).kubelet,
+  prober: async () => (await import('./prober.js')).prober,
   runc: async () => (await import('./runc.js')).runc,
   scheduler: async () => (await import('./scheduler.js')).scheduler,
   store: async () => (await import('./store.js')).store,

@@ -22,7 +22,7 @@ export const parts: readonly Part[] = [
   { name: 'explore', files: /^(e2e|docs)\/explore/, lanes: 1 },
   { name: 'fault-table', files: /^e2e\/fault-table/, lanes: 1 },
   { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition))/, lanes: 3 },
-  { name: 'chaos', files: /^(e2e\/(chaos|story|experiments)|docs\/chaos|proof\/experiment)/, lanes: 3 },
+  { name: 'chaos', files: /^(e2e\/(chaos|story|experiments|probes)|docs\/chaos|proof\/experiment)/, lanes: 3 },
   { name: 'containers', files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|namespaces|own-images|programs))/, lanes: 2 },
   { name: 'machines', files: /^e2e\/(advertised|joining|lab|own-components|three-kabukis)/, lanes: 2 },
   { name: 'real-nodes', files: /^e2e\/real-nodes/, lanes: 1 },

@@ -37,6 +37,7 @@ const service = {
   spec: { type: 'NodePort', selector: labels, ports: [{ port: 80, targetPort: 80 }] }
 }
 const nodeGraceMs = 5_000
+const requestCount = 30
 
 const say = (text: string): void => write(`${text}\n`)
 
@@ -60,7 +61,7 @@ export async function demo(): Promise<void> {
   say(
     asStarted(`
 The store's leader, the API server and a machine were killed, and the cluster
-kept working. It is now stopped and its data is deleted. Try next:
+recovered. It is now stopped and its data is deleted. Try next:
   kabuki up                  start a cluster that keeps running
   kabuki dashboard           watch it and inject faults in your browser
   kabuki chaos run --check   inject random faults and check the API
@@ -93,6 +94,7 @@ async function journey(cluster: Cluster, client: Client): Promise<void> {
   const victim = pod?.spec.nodeName as string
   say(`\nKilling machine ${victim}: its node becomes NotReady and its pods move:`)
   await wreak(cluster, { action: 'kill', targets: [victim], stayDown: true })
+  say(`  ${await failedRequests(nodePort)} of ${requestCount} requests fail: until it is NotReady, its pod still gets traffic`)
   await timed('3 pods run on the other machines', () => moved(client, victim))
   await timed('the web page still loads', () => page(nodePort))
   await wreak(cluster, { action: 'resume', targets: [victim] })
@@ -134,6 +136,13 @@ async function page(port: number): Promise<void> {
     }
     if (performance.now() > untilMs) throw new Error(`nginx did not respond on port ${port}`)
   }
+}
+
+/** The requests run at the same time, so each has its own connection and endpoint. */
+async function failedRequests(port: number): Promise<number> {
+  const request = async (): Promise<string> => (await fetch(`http://127.0.0.1:${port}/`, { signal: AbortSignal.timeout(2_000) })).text()
+  const results = await Promise.allSettled(Array.from({ length: requestCount }, request))
+  return results.filter(({ status }) => status === 'rejected').length
 }
 
 const annotated = (client: Client): Promise<void> =>

@@ -1,13 +1,18 @@
 question: A node loses power. How long does it take until its pod runs elsewhere?
 answer: >-
-  Almost six minutes. The node and its pod still count as Ready for 50 s. The pod then
-  tolerates the unreachable node for another five minutes. The old pod stays Terminating
-  until its node returns and confirms that it has stopped.
+  Almost six minutes. The node and its pod still count as Ready for 50 s, and a third of
+  the calls fail during that time. The pod then tolerates the unreachable node for another
+  five minutes. The old pod stays Terminating until its node returns and confirms
+  that it has stopped.
 cluster: { nodes: 3 }
 manifests: manifests/web.yaml
+probes:
+  - call: service/web
+    answered: { atMost: 99% }
 steps:
   - fault: { action: kill, targets: [worker-2], power: true, stayDown: true }
-  - clock: 25s
+  - wait: 5s
+  - clock: 20s
   - name: 25 s later the node is still Ready
     expect: { get: node/worker-2, condition: Ready }
   - clock: 30s

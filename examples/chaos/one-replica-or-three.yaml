@@ -11,6 +11,7 @@ probes:
   - call: service/one
     longestOutage: { atLeast: 2s }
   - call: service/three
+    answered: { atLeast: 99% }
     longestOutage: { atMost: 1s }
 always:
   - { get: pods, selector: app=three, condition: Ready, atLeast: 2 }

@@ -8,7 +8,18 @@ import { quotaBytesDefault } from '../store/member/index.js'
 const mib = 2 ** 20
 
 /** These may hold every object, or every object of a kind. */
-const keepers = ['store', 'apiserver', 'controller-manager', 'controller', 'scheduler', 'kubelet', 'kube-proxy', 'dns', 'dashboard']
+const keepers = [
+  'store',
+  'apiserver',
+  'controller-manager',
+  'controller',
+  'scheduler',
+  'kubelet',
+  'kube-proxy',
+  'dns',
+  'prober',
+  'dashboard'
+]
 /** The most pods that a cluster may have fit into this. */
 const keeperBudgetBytesMin = 4096 * mib
 /** What a thread needs beside the objects. */

@@ -3,6 +3,7 @@
 import { immediate, type PortTable } from '../runtime/threads/index.js'
 
 export const ports: PortTable = {
+  'client-sockets': async () => (await import('../containers/pod-network/node/port.js')).loadClientSockets(),
   control: async () => (await import('../io/control/node/port.js')).control,
   disk: immediate(async () => (await import('../io/disk/node/port.js')).disk),
   dns: async () => (await import('../io/dns/node/port.js')).loadDns(),

@@ -357,6 +357,7 @@ function dashboardArgs(shape: ClusterShape, ground: ClusterGround, { token, cont
 
 function fabricArgs(shape: ClusterShape, ground: ClusterGround) {
   return {
+    proxyMode: shape.proxyMode,
     nodes: wiredNodes(shape, ground).map(index => ({
       proxy: refTo(`${worker(index, ground.member)}/kube-proxy`),
       prefix: prefixesOf(shape, ground, index)[0] as string

@@ -74,7 +74,7 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
     const reachable = process.getuid?.() === 0 ? urls : urls.slice(0, 1)
     for (const url of reachable) t.match(await until(url, () => page(url)), /nginx/i, url)
     const seen = new Set<string>()
-    await until('all three pods answer in turn', async () => {
+    await until('all three pods answer', async () => {
       const text = await page(urls[0] as string)
       for (const pod of pods.items) if (text !== false && text.includes(pod.metadata.name)) seen.add(pod.metadata.name)
       return seen.size === 3

@@ -247,7 +247,7 @@ t.test('the examples of its README run as they are printed', rare, async t => {
   const shell = (text: string) => promisify(execFile)('sh', ['-ec', text], { cwd: app, env: { ...env, ...kubectlEnv(app), PATH } })
   await shell(`npm install ../${filename}`)
   t.teardown(() => shell('test ! -e .kabuki/control.sock || npx kabuki down'))
-  t.match((await shell(demo)).stdout, /the cluster\s+kept working/)
+  t.match((await shell(demo)).stdout, /the cluster\s+recovered/)
   t.match((await shell(tour)).stdout, /^web-\S+ +[01]\/1 .*^stopped$/ms)
   t.match((await shell('node --version; node --test web.test.mjs')).stdout, new RegExp(`^v${oldest}$.*^# pass 1$`, 'ms'))
 })

@@ -251,7 +251,10 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/faults/threads': { imports: [...base, 'lib/runtime/threads', 'lib/faults'], node: true },
 
   'lib/proof/junit': { imports: ['lib/runtime/std'] },
-  'lib/proof/probe': { imports: ['lib/runtime/std', 'lib/kubernetes/proxy'], types: ['lib/kubernetes/kinds'] },
+  'lib/proof/probe': {
+    imports: [...base, 'lib/io/dns', ...of('kubernetes', 'kinds proxy')],
+    types: ['lib/io/sockets', 'lib/kubernetes/kubelet']
+  },
   'lib/proof/check': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
   'lib/proof/workloads': {
     imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check']
@@ -358,6 +361,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy'),
       ...of('containers', 'runtime pod-network runc shell program module images stand-in simulated'),
+      'lib/proof/probe',
       'lib/system/controller',
       'lib/page/live',
       'lib/plan'
@@ -366,14 +370,15 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/simulation/experiment': {
     imports: [
-      'lib/runtime/actor',
-      ...of('kubernetes', 'gates health client'),
+      ...base,
+      ...of('kubernetes', 'gates health client kubelet'),
+      'lib/faults',
       'lib/faults/sim',
       ...of('proof', 'probe experiment'),
       'lib/page/chronicle',
       'lib/plan'
     ],
-    types: ['lib/runtime/trace', 'lib/kubernetes/object', 'lib/faults']
+    types: ['lib/runtime/trace', ...of('kubernetes', 'object kinds')]
   },
   'lib/simulation/node': {
     imports: [

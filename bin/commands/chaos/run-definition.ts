@@ -2,8 +2,8 @@
 
 import { type Command, InvalidArgumentError } from 'commander'
 import { catalogueNamesOf, readFaultNames } from '../../../lib/faults/index.js'
-import { liveFaultKinds } from '../../../lib/proof/chaos-run/index.js'
-import { type Probe, readProbe } from '../../../lib/proof/probe/index.js'
+import { type LiveProbe, liveFaultKinds } from '../../../lib/proof/chaos-run/index.js'
+import { readProbeFlag } from '../../../lib/proof/experiment/index.js'
 import { count, dataDir, filePath, length, output } from '../../arguments.js'
 import type { ExperimentOptions } from './experiment.js'
 import { type ChaosRunOptions, chaosRun } from './run.js'
@@ -13,8 +13,8 @@ const faultKinds = (text: string): readonly string[] =>
 
 const probesMax = 8
 
-function probes(text: string, before: readonly Probe[] = []): readonly Probe[] {
-  const probe = readProbe(text)
+function probes(text: string, before: readonly LiveProbe[] = []): readonly LiveProbe[] {
+  const probe = readProbeFlag(text)
   if (typeof probe === 'string') throw new InvalidArgumentError(probe)
   if (before.length >= probesMax) throw new InvalidArgumentError(`at most ${probesMax} probes`)
   return [...before, probe]
@@ -29,7 +29,11 @@ export const define = (command: Command): void =>
     )
     .addOption(length('--for <duration>', 'how long to inject faults', 60_000))
     .option('--check', 'send API requests during the run, check the API’s guarantees, and check that your workloads recover')
-    .option('--probe <service>', 'call service/NAME[.NAMESPACE][:PORT][/PATH] continuously and report its outages; repeatable', probes)
+    .option(
+      '--probe <service>',
+      'call service/NAME[.NAMESPACE][:PORT][/PATH] continuously and report its outages; also takes an experiment’s probe as a YAML map; repeatable',
+      probes
+    )
     .option('--seed <n>', 'seed for the random choices; it does not control thread timing', count(0, 2 ** 32 - 1))
     .option(
       '--faults <list>',

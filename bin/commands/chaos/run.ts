@@ -3,10 +3,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { warningLine } from '../../../lib/faults/index.js'
-import { LiveRun, type Round } from '../../../lib/proof/chaos-run/index.js'
+import { type LiveProbe, LiveRun, type Round } from '../../../lib/proof/chaos-run/index.js'
 import { encodeApiHistory, historyRecords, violationPage } from '../../../lib/proof/check/index.js'
-import { type Probe, probeLines } from '../../../lib/proof/probe/index.js'
-import { formatDuration } from '../../../lib/runtime/std/index.js'
+import { probeLines } from '../../../lib/proof/probe/index.js'
+import { folded, formatDuration } from '../../../lib/runtime/std/index.js'
 import { table } from '../../format/table.js'
 import { writeTrace } from '../../format/trace-file.js'
 import { Interruption } from '../../interruption.js'
@@ -20,7 +20,7 @@ export interface ChaosRunOptions extends CommandOptions {
   readonly check?: boolean
   readonly seed?: number
   readonly faults?: readonly string[]
-  readonly probe?: readonly Probe[]
+  readonly probe?: readonly LiveProbe[]
   readonly history?: string
 }
 
@@ -96,7 +96,7 @@ function faultCounts({ breaker }: LiveRun): Record<string, number> {
 function resultOf(run: LiveRun, seed: number, files: readonly string[]): object {
   const { violations, rounds, breaker, tally } = run
   const [drawn, refused] = [breaker.drawn, breaker.refused].map(some => some.map(({ text }) => text))
-  const probes = run.probers.map(({ probe, tally }) => ({ probe: probe.text, ...tally.report() }))
+  const probes = run.probers.map(({ probe, tally }) => ({ probe: probe.name, ...tally.report() }))
   const judged = { workloads: run.workloads.count, probes }
   return {
     ok: violations.length === 0,
@@ -106,7 +106,7 @@ function resultOf(run: LiveRun, seed: number, files: readonly string[]): object 
     faults: faultCounts(run),
     drawn,
     refused,
-    warnings: [...breaker.warnings],
+    warnings: run.warnings,
     ...judged,
     violations,
     files
@@ -137,10 +137,10 @@ function verdictLines(run: LiveRun, files: readonly string[], isChecked: boolean
   const ending =
     isStopped && isJudged ? ['stopped before the verdict; all faults are healed'] : [...(workloads.count > 0 ? [whole] : []), sound]
   return [
-    ...probers.flatMap(({ probe, tally }) => probeLines(probe.text, tally.report())),
+    ...probers.flatMap(({ probe, tally }) => probeLines(probe.name, tally.report())),
     ...violations.flatMap(({ guarantee, excerpt }) => [`violated: ${guarantee}`, excerpt.replaceAll(/^/gm, '    ')]),
     ...files.map(file => `saved: ${file}`),
-    ...[...run.breaker.warnings].map(warningLine),
+    ...run.warnings.map(warning => folded(warningLine(warning), 80)),
     ...(violations.length === 0 ? ending : [])
   ]
 }

@@ -1,28 +1,67 @@
-// Calls a Service once from inside the cluster. A node's kube-proxy makes the call, so it needs no pod and no API server.
+// Passes one call of a probe to the prober actor. The first call starts that actor, and it stops when no call has come for a while.
 
-import type { KubeProxyProtocol } from '../../../actors/roster.js'
-import { callersOf, type Probe, type ProbeAnswer, probeTimeoutMs } from '../../proof/probe/index.js'
-import type { Ref } from '../../runtime/actor/index.js'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ProberArgs, ProberProtocol, SupervisorProtocol } from '../../../actors/roster.js'
+import { probeClientByte } from '../../io/sockets/index.js'
+import { addressIn } from '../../kubernetes/network/index.js'
+import { type PlannedArgs, rootSupervisor } from '../../plan/index.js'
+import { type CallerNode, chooseCaller, failure, type Probe, type ProbeAnswer, probeTimeoutMs } from '../../proof/probe/index.js'
+import type { Outcome, Ref } from '../../runtime/actor/index.js'
 import type { ClusterWithFaults } from '../faults/driver.js'
 
-/** A kube-proxy that does not answer a question so soon is passed over: it is paused, or has no power. */
-const aliveMs = 300
-const callersMax = 8
+const prober = 'root/prober' as Ref<ProberProtocol>
+const supervisor: Ref<SupervisorProtocol> = rootSupervisor
+const startMs = 20_000
+const retryMs = 20
+const idleMs = 30_000
+const idleTimers = new WeakMap<object, NodeJS.Timeout>()
 
-export async function probeService(
-  { runtime, plan, faultsIfAny }: ClusterWithFaults,
-  { namespace, name, port, path }: Probe
-): Promise<ProbeAnswer> {
-  const nodes = plan.machines.filter(({ children }) => children.some(({ actor }) => actor === 'kube-proxy')).map(machine => machine.name)
-  if (nodes.length === 0) throw new Error('this cluster has no node that runs containers, so nothing can call or serve a Service')
-  const proxyOf = (node: string) => `${node}/kube-proxy` as Ref<KubeProxyProtocol>
-  const running = nodes.filter(node => runtime.where.of(proxyOf(node))?.paused === false && !runtime.where.isSilent(proxyOf(node)))
-  const brokenWays = Object.keys(faultsIfAny?.injector.conditions.links ?? {})
-  for (const node of callersOf(running, brokenWays).slice(0, callersMax)) {
-    if (!(await runtime.call(proxyOf(node), aliveMs, 'listeners')).ok) continue
-    const call = { namespace, name, port, path, timeoutMs: probeTimeoutMs }
-    const answer = await runtime.call(proxyOf(node), 2 * probeTimeoutMs, 'callService', call)
-    if (answer.ok) return { isAnswered: answer.value.why === '', why: answer.value.why }
+type KubeletArgs = PlannedArgs['kubelet']
+
+export async function probeService(cluster: ClusterWithFaults, probe: Probe): Promise<ProbeAnswer> {
+  const { runtime, plan, shape, faultsIfAny } = cluster
+  const kubelets = plan.machines.flatMap(({ children }) =>
+    children.flatMap(({ actor, args }) => (actor === 'kubelet' ? [args as KubeletArgs] : []))
+  )
+  const [first] = kubelets
+  if (first === undefined || shape.runtime === 'simulated')
+    throw new Error('this cluster has no node that runs containers, so nothing can call or serve a Service: use another runtime, or --sim')
+  const args: ProberArgs = { apiservers: first.apiservers, nameServer: first.clusterDns, hasRealPods: shape.runtime === 'runc' }
+  const waitMs = (probe.timeoutMs ?? probeTimeoutMs) + startMs
+  if (probe.command !== undefined) {
+    await prepare(cluster, args, {})
+    return answerOf(await runtime.call(prober, waitMs, 'runCommand', probe))
   }
-  return { isAnswered: false, why: 'no running node can call it' }
+  const nodes = kubelets.map(({ node }) => callerNode(cluster, node))
+  const caller = chooseCaller(probe.node, nodes, Object.keys(faultsIfAny?.injector.conditions.links ?? {}))
+  if (typeof caller === 'string') return failure(caller)
+  const address = addressIn(kubelets.find(({ node }) => node === caller.node)?.podPrefix ?? '', probeClientByte)
+  await prepare(cluster, args, { address })
+  const answer = answerOf(await runtime.call(prober, waitMs, 'callService', { probe, address }))
+  return { ...answer, node: caller.node, warnings: [...(answer.warnings ?? []), ...caller.warnings] }
+}
+
+function callerNode({ runtime: { where } }: ClusterWithFaults, name: string): CallerNode {
+  const runs = (role: string): boolean => where.of(`${name}/${role}`)?.paused === false && !where.isSilent(`${name}/${role}`)
+  return { name, isRunning: ['kubelet', 'kube-proxy', 'containers', 'runc'].some(runs), isProxyDown: !runs('kube-proxy') }
+}
+
+function answerOf(outcome: Outcome<ProbeAnswer>): ProbeAnswer {
+  if (outcome.ok) return outcome.value
+  throw new Error(`${prober} failed (${outcome.error.code}): \`kabuki status --all\` shows its state`)
+}
+
+async function prepare(cluster: ClusterWithFaults, args: ProberArgs, client: { readonly address?: string }): Promise<void> {
+  const { runtime } = cluster
+  const stop = (): void => void (cluster.isStopping || runtime.call(supervisor, startMs, 'drop', { address: prober }))
+  clearTimeout(idleTimers.get(runtime))
+  idleTimers.set(runtime, setTimeout(stop, idleMs).unref())
+  for (const untilMs = performance.now() + startMs; performance.now() < untilMs && !cluster.isStopping; await sleep(retryMs)) {
+    if (runtime.where.of(prober) === undefined)
+      await runtime.call(supervisor, startMs, 'add', { address: prober, actor: 'prober', args, thread: prober })
+    const prepared = await runtime.call(prober, startMs, 'prepare', client)
+    if (prepared.ok && prepared.value) return
+    if (!prepared.ok && prepared.error.code === 'no client') throw new Error(`cannot create the probe's client: ${prepared.error.detail}`)
+  }
+  throw new Error('the probe cannot read Services from the API: `kabuki status` shows what is wrong')
 }

@@ -1,5 +1,6 @@
 // pod-network: the network of real pods, as texts for `ip` and `nft`, and their host ports.
 
+export { type ClientSocketsProtocol, clientSocketsPort } from './client-sockets.js'
 export { delayOf, type FaultedNetwork, faultRules, rejectingWays } from './fault-rules.js'
 export { HostPorts } from './host-ports.js'
 export { batchesOf, transactionsOf } from './nft.js'

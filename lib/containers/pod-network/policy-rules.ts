@@ -3,7 +3,15 @@
 // They decide as `isKeptOut` (lib/io/sockets/firewall.ts) does. Of a Service they only drop what no endpoint would get: the connection
 // is judged again when its endpoint has been chosen.
 
-import { type Firewall, type FirewallRule, type Isolation, isAllowed, type SocketAddress, type Transport } from '../../io/sockets/index.js'
+import {
+  type Firewall,
+  type FirewallRule,
+  type Isolation,
+  isAllowed,
+  probeClientByte,
+  type SocketAddress,
+  type Transport
+} from '../../io/sockets/index.js'
 import { splitHostPort } from '../../runtime/std/index.js'
 import { lookUp, nftRange, type Table } from './nft.js'
 
@@ -32,6 +40,7 @@ export function policyRules(table: Table, firewall: Firewall): string | undefine
     return [`${address} . ${transport.toLowerCase()} . ${port} : ${verdict}`]
   })
   return table.chain('policy', [
+    `ip saddr & 0.0.0.255 == 0.0.0.${probeClientByte} return`,
     ...lookUp('ip daddr . meta l4proto . th dport', services),
     ...isolation('out', 'saddr', 'daddr'),
     ...isolation('into', 'daddr', 'saddr')

@@ -13,12 +13,12 @@ const graceMs = 1_000
 const bodyBytesMax = 2 + 65_535
 
 export class StubResolver {
-  readonly #sockets: Ref<SocketsProtocol>
+  readonly #sockets: Ref<Pick<SocketsProtocol, 'exchange'>>
   readonly #from: string
   readonly #attempts: readonly string[]
   #lastId = 0
 
-  constructor(sockets: Ref<SocketsProtocol>, from: string, servers: readonly string[]) {
+  constructor(sockets: Ref<Pick<SocketsProtocol, 'exchange'>>, from: string, servers: readonly string[]) {
     this.#sockets = sockets
     this.#from = from
     this.#attempts = servers.length === 1 ? [...servers, ...servers] : servers

@@ -51,7 +51,7 @@ export function isKeptOut(firewall: Firewall, transport: Transport, from: string
   if (from === to.address) return false
   const out = from === undefined ? undefined : pods[from]?.out
   // Nodes always reach the pods on them (upstream's documentation of network policies); here, those on others, too.
-  const into = from === undefined || (isGateway(from) && !isGuest) ? undefined : pods[to.address]?.into
+  const into = from === undefined || ((isGateway(from) || isProbeClient(from)) && !isGuest) ? undefined : pods[to.address]?.into
   return !isAllowed(firewall, out, transport, to.address, to.port) || !isAllowed(firewall, into, transport, from ?? '', to.port)
 }
 
@@ -78,6 +78,11 @@ export function contains(cidr: string, address: string): boolean {
   const [range, ip] = [parseIpRange(cidr), parseIp(address)]
   return range !== undefined && ip !== undefined && isFour(range.first) === isFour(ip) && isInRange(range, ip)
 }
+
+/** The last byte of the address from which probes call on each node. No pod gets it, and NetworkPolicies do not apply to it. */
+export const probeClientByte = 255
+const isProbeClient = (address: string): boolean =>
+  address.endsWith(address.includes(':') ? `:${probeClientByte.toString(16)}` : `.${probeClientByte}`)
 
 /** The first address of a subnet is that of the machine which has the subnet. */
 export const isGateway = (address: string): boolean => address.endsWith(address.includes(':') ? ':1' : '.1')

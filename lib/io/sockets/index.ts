@@ -11,7 +11,8 @@ export {
   isGateway,
   isKeptOut,
   noFirewall,
-  type PortSpan
+  type PortSpan,
+  probeClientByte
 } from './firewall.js'
 export { endToEnd, fieldValues, type HeaderFields, type SentHeaders } from './header-fields.js'
 export { hostAlias } from './host-alias.js'

@@ -2,7 +2,7 @@
 // kube-proxy. Pure.
 
 import type { Destination, SocketAddress, Transport } from '../../io/sockets/index.js'
-import { Balancer } from './balancer.js'
+import { Balancer, type ProxyMode } from './balancer.js'
 import { listenerText, type Rule, ruleName, type ServiceListener } from './rules.js'
 
 /** A listener as a kube-proxy reports it. Only those of `kube-dns` come with their rule. */
@@ -26,8 +26,8 @@ export class DnsRoutes {
   /** By rule name, then by kube-proxy. The rule that changed last comes last. */
   readonly #rules = new Map<string, Map<string, Rule>>()
 
-  constructor(random: () => number) {
-    this.#balancer = new Balancer('userspace', random)
+  constructor(random: () => number, mode: ProxyMode = 'iptables') {
+    this.#balancer = new Balancer(mode === 'userspace' ? mode : 'iptables', random)
   }
 
   report(proxy: string, listeners: readonly ReportedListener[]): void {
@@ -53,8 +53,8 @@ export class DnsRoutes {
     const byProxy = this.#rules.get(ruleName({ ...listener, transport }))
     const rule = proxy === undefined ? [...(byProxy?.values() ?? [])].at(-1) : byProxy?.get(proxy)
     if (rule === undefined) return undefined
+    const local = (inside ? rule.endpointsInside : rule.endpoints).filter(({ address }) => address === own)
     const { endpoints } = this.#balancer.choose(rule, client.address, inside, nowMs)
-    const local = endpoints.filter(({ address }) => address === own)
-    return local.length > 0 ? local : endpoints
+    return local.length > 0 && endpoints.length > 0 ? local : endpoints
   }
 }

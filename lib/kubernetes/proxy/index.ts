@@ -17,6 +17,5 @@ export {
   serviceNameLabel,
   withoutRules
 } from './rules.js'
-export { callService, probedRule, type ServiceCall } from './service-call.js'
 export { healthAnswer, healthPortOf } from './service-health.js'
 export { isEligible, type ProxyStatus, pathOf, statusAnswer, statusPorts } from './status.js'

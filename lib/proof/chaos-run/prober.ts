@@ -2,24 +2,30 @@
 // fraction of time that the Service was available.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Probe, type ProbeAnswer, ProbeTally, probeEveryMs } from '../probe/index.js'
+import type { BoundProbe } from '../experiment/index.js'
+import { type Probe, type ProbeAnswer, ProbeTally, probeEveryMs, withBaseline } from '../probe/index.js'
 import type { Target } from './target.js'
 
 /** With so many calls under way, the cluster's control does not answer: that says nothing of the Service. */
 const underWayMax = 100
 
+export type LiveProbe = BoundProbe & { readonly call: Probe }
+
 export class Prober {
-  readonly probe: Probe
-  readonly tally = new ProbeTally()
+  readonly probe: LiveProbe
+  readonly tally: ProbeTally
   readonly #target: Pick<Target, 'call'>
   readonly #nowMs: () => number
   #timer: NodeJS.Timeout | undefined
   #told: Promise<void> = Promise.resolve()
   #underWay = 0
+  #request: Probe
 
   /** `nowMs`: the time since the run began. */
-  constructor(target: Pick<Target, 'call'>, probe: Probe, nowMs: () => number) {
+  constructor(target: Pick<Target, 'call'>, probe: LiveProbe, nowMs: () => number) {
     this.probe = probe
+    this.tally = new ProbeTally(probe.everyMs)
+    this.#request = probe.call
     this.#target = target
     this.#nowMs = nowMs
   }
@@ -27,14 +33,18 @@ export class Prober {
   /** Resolves when a call is answered, and rejects with the reason if none is in that time. These calls are not counted. */
   async answers(withinMs: number, signal?: AbortSignal): Promise<void> {
     for (const untilMs = performance.now() + withinMs; signal?.aborted !== true; await sleep(probeEveryMs)) {
-      const { isAnswered, why } = await this.#call()
-      if (isAnswered) return
-      if (performance.now() > untilMs) throw new Error(`${this.probe.text} does not respond: ${why}`)
+      const answer = await this.#call()
+      if (answer.isAnswered) {
+        this.#request = withBaseline(this.#request, answer)
+        return
+      }
+      if (performance.now() > untilMs) throw new Error(`${this.probe.name} does not respond: ${answer.why}`)
     }
   }
 
   start(): void {
-    this.#timer ??= setInterval(() => this.#count(), probeEveryMs)
+    this.#timer ??= setInterval(() => this.#count(), this.probe.everyMs)
+    this.#count()
   }
 
   /** Resolves when the calls that are under way are counted. */
@@ -45,7 +55,7 @@ export class Prober {
   }
 
   #call(): Promise<ProbeAnswer> {
-    return this.#target.call({ method: 'probe', params: { ...this.probe } }) as Promise<ProbeAnswer>
+    return this.#target.call({ method: 'probe', params: { ...this.#request } }) as Promise<ProbeAnswer>
   }
 
   #count(): void {

@@ -2,11 +2,11 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Probe } from '../probe/index.js'
+import { boundChecks } from '../experiment/index.js'
 import { Breaker } from './breaker.js'
 import { credentialsOf } from './credentials.js'
 import { isDestructive, isDrawable, type LiveFault, liveFaultKinds, planLiveFaults } from './fault-plan.js'
-import { Prober } from './prober.js'
+import { type LiveProbe, Prober } from './prober.js'
 import { Round } from './round.js'
 import { Tally } from './tally.js'
 import { statusOf, type Target, targetsOf } from './target.js'
@@ -18,7 +18,7 @@ export interface LiveRunOptions {
   readonly forMs: number
   /** Undefined: all that this cluster can have. */
   readonly faults: readonly string[] | undefined
-  readonly probes: readonly Probe[]
+  readonly probes: readonly LiveProbe[]
   readonly isChecked: boolean
   /** When it is aborted, the run heals everything and ends. */
   readonly signal: AbortSignal
@@ -69,6 +69,11 @@ export class LiveRun {
     return this.#injectedMs + Math.min(forMs, performance.now() - sinceMs)
   }
 
+  get warnings(): string[] {
+    const ofProbes = this.probers.flatMap(({ probe, tally }) => tally.report().warnings.map(warning => `${probe.name}: ${warning}`))
+    return [...this.breaker.warnings, ...ofProbes]
+  }
+
   /** Whether it comes to a verdict on the workloads of the user. */
   get isJudged(): boolean {
     return this.#options.isChecked || this.probers.length > 0
@@ -91,6 +96,8 @@ export class LiveRun {
     } finally {
       await Promise.all(this.probers.map(prober => prober.stop()))
     }
+    const checks = signal.aborted ? [] : this.probers.flatMap(({ probe, tally }) => boundChecks(probe, 0, tally.report()))
+    for (const { name, result, detail } of checks) if (result === 'failed') this.violations.push({ guarantee: name, excerpt: detail })
   }
 
   async #kinds(): Promise<readonly string[]> {

@@ -3,7 +3,7 @@
 import type { Fault } from '../../faults/index.js'
 import type { KubernetesVersion } from '../../kubernetes/gates/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
-import type { Probe } from '../probe/index.js'
+import type { Probe, percentiles } from '../probe/index.js'
 import type { Condition, ObjectName } from './condition.js'
 
 export interface Experiment {
@@ -57,6 +57,9 @@ export interface Bounds {
 
 export interface BoundProbe extends Written {
   readonly call: Probe | 'api/read' | 'api/write'
+  readonly everyMs: number
+  readonly timeoutMs: number
+  readonly latencyMs: readonly { readonly percentile: keyof typeof percentiles; readonly bounds: Bounds }[]
   /** Shares, from 0 to 1. */
   readonly answered: Bounds
   readonly longestOutageMs: Bounds

@@ -1,6 +1,6 @@
 // Reads an experiment that the dashboard sends as text, and describes its progress.
 //
-// Guarantee: such an experiment can only name the files that were sent with it, and cannot run commands.
+// Guarantee: such an experiment can only name the files that were sent with it, and cannot run commands on the host.
 
 import { isMap } from '../../kubernetes/object/index.js'
 import { getOwn } from '../../runtime/std/index.js'

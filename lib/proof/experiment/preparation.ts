@@ -31,6 +31,7 @@ export function* prepare(experiment: Experiment, crew: Crew): Task<void> {
   const making = steps.findIndex(({ verb }) => ['apply', 'patch', 'run'].includes(verb))
   const early = making < 0 ? steps : steps.slice(0, making + 1)
   yield* checkTargets(crew.host, steps, false)
+  yield* checkProbeNodes(crew.host, experiment)
   yield* objects.discover()
   for (const manifest of experiment.manifests) {
     const { holds, text } = yield* performer.apply([manifest])
@@ -45,6 +46,15 @@ export function* prepare(experiment: Experiment, crew: Crew): Task<void> {
   for (const prober of probers) {
     const { holds, text } = yield* observer.until(() => answers(prober), true, probeReadyMs)
     if (!holds) throw new Obstacle(`the probe fails before any fault is injected: ${text}`, `${prober.probe.path}.call`)
+  }
+}
+
+function* checkProbeNodes(host: ExperimentHost, { probes }: Experiment): Task<void> {
+  for (const { call, path } of probes) {
+    if (typeof call === 'string' || call.node === undefined) continue
+    const { machines } = yield* answerOf(host.topology({ pods: false }))
+    if (!machines.some(({ name, isNode }) => isNode && name === call.node))
+      throw new Obstacle(`there is no built-in node ${call.node}: they are named worker-1, worker-2 and so on`, `${path}.node`)
   }
 }
 
@@ -100,6 +110,6 @@ function* readiness(objects: Objects, { object: { kind, metadata }, path }: Mani
 }
 
 function* answers(prober: Prober): Task<Judgement> {
-  const { isAnswered, why } = yield* prober.call()
+  const { isAnswered, why } = yield* prober.takeBaseline()
   return { holds: isAnswered, text: why }
 }

@@ -1,11 +1,12 @@
 // Calls a Service or the API at a steady rate, without waiting for earlier calls, and counts the responses.
 
 import { kindOf } from '../../faults/index.js'
-import { type ProbeAnswer, ProbeTally, probeEveryMs, probeTimeoutMs } from '../probe/index.js'
+import { failure, type ProbeAnswer, ProbeTally, probeEveryMs, withBaseline } from '../probe/index.js'
 import type { ObjectName } from './condition.js'
-import type { BoundProbe } from './experiment.js'
+import type { BoundProbe, Single } from './experiment.js'
 import { type ApiCall, answerOf, type ExperimentHost, sleep, type Task } from './host.js'
 import type { Harm } from './performer.js'
+import { isBounded } from './values.js'
 
 /** What `api/write` writes to. The run deletes it at its end. */
 export const probeObject: ObjectName = { path: '', resource: 'configmaps', name: 'kabuki-probe', namespace: 'kube-system', selector: '' }
@@ -20,24 +21,56 @@ export interface Course {
 
 export class Prober {
   readonly probe: BoundProbe
-  readonly tally = new ProbeTally()
+  readonly tally: ProbeTally
   readonly #host: ExperimentHost
   readonly #inForce = new Map<Harm, (endedMs: number) => void>()
   /** How many of the harms the tally knows. */
   #told = 0
   #writes = 0
+  #target: BoundProbe['call']
 
   constructor(host: ExperimentHost, probe: BoundProbe) {
     this.#host = host
     this.probe = probe
+    this.tally = new ProbeTally(probe.everyMs)
+    this.#target = probe.call
   }
 
-  *call(): Task<ProbeAnswer> {
-    const { call } = this.probe
-    if (typeof call !== 'string') return yield* answerOf(this.#host.probe(call), `${this.probe.path}.call`)
+  /** Makes a call that is not counted. If it succeeds, later calls are compared with it. */
+  *takeBaseline(): Task<ProbeAnswer> {
+    const answer = yield* this.#call()
+    if (!answer.isAnswered || typeof this.#target === 'string') return answer
+    this.#target = withBaseline(this.#target, answer)
+    this.tally.observe(answer)
+    return answer
+  }
+
+  /** What the probe could not see in a run with these steps. */
+  warnings(steps: readonly Single[]): string[] {
+    const { name, call, latencyMs } = this.probe
+    const warnings = [...this.tally.report().warnings]
+    if (typeof call !== 'string' && call.protocol === 'tcp' && steps.some(step => step.verb === 'fault' && step.fault.action === 'pause'))
+      warnings.push('a paused server still accepts TCP connections: to see whether it responds, use HTTP or a command')
+    if (this.#host.name === 'simulator') {
+      const mayChange = steps.some(({ verb }) => verb === 'apply' || verb === 'patch')
+      if (typeof call !== 'string' && (mayChange || call.path !== '/' || (call.statuses ?? call.body) !== undefined))
+        warnings.push('the simulator runs no server, so it did not check the port, path, status or body: run it on threads too')
+      if (latencyMs.some(({ bounds }) => isBounded(bounds)))
+        warnings.push('latency in the simulator does not include the time that a server computes: run it on threads too')
+    }
+    return warnings.map(warning => `${name}: ${warning}`)
+  }
+
+  *#call(): Task<ProbeAnswer> {
+    const call = this.#target
+    const { path, timeoutMs } = this.probe
+    if (typeof call !== 'string') return yield* answerOf(this.#host.probe(call), `${path}.call`)
     const request: ApiCall = call === 'api/read' ? { method: 'GET', path: '/api/v1/namespaces/default' } : this.#write()
-    const answer = yield* answerOf(this.#host.request(request, probeTimeoutMs))
-    return answer.ok ? { isAnswered: true, why: '' } : { isAnswered: false, why: answer.error.message }
+    const beganMs = this.#host.nowMs()
+    const answer = yield* answerOf(this.#host.request(request, timeoutMs))
+    const tookMs = Math.min(timeoutMs, this.#host.nowMs() - beganMs)
+    if (answer.ok) return { isAnswered: true, why: '', tookMs }
+    return { ...failure(answer.error.message), ...(tookMs >= timeoutMs - 1 && { tookMs }) }
   }
 
   /** Ends when all calls have their answers that were made before the run was over. */
@@ -46,8 +79,8 @@ export class Prober {
     for (let dueMs = 0; open.length > 0 || !isOver(); yield) {
       const atMs = Math.round(this.#host.nowMs() - beganMs)
       if (atMs >= dueMs && !isOver()) {
-        open.push({ atMs, task: this.call() })
-        dueMs = atMs - (atMs % probeEveryMs) + probeEveryMs
+        open.push({ atMs, task: this.#call() })
+        dueMs = atMs - (atMs % this.probe.everyMs) + this.probe.everyMs
       }
       for (const call of open) call.answer ??= call.task.next().value ?? undefined
       // The tally names the fault behind a call when it is told of the call, so it has to know of the faults first.

@@ -5,21 +5,11 @@
 import { parseVersion } from '../../kubernetes/gates/index.js'
 import { Fields, isMap } from '../../kubernetes/object/index.js'
 import { linesOfPaths, readSettings } from '../../kubernetes/yaml/index.js'
-import { readProbe } from '../probe/index.js'
 import { readCondition } from './condition.js'
-import {
-  type BoundProbe,
-  type Bounds,
-  type Claim,
-  claimsMax,
-  type Experiment,
-  ExperimentError,
-  probesMax,
-  type Shape,
-  withinMsDefault
-} from './experiment.js'
+import { type Claim, claimsMax, type Experiment, ExperimentError, probesMax, type Shape, withinMsDefault } from './experiment.js'
+import { readBoundProbe } from './probe-reader.js'
 import { type Load, StepReader } from './step-reader.js'
-import { boundsOf, durationOf, listOf, shareOf, type ValueReader } from './values.js'
+import { durationOf, listOf } from './values.js'
 
 const problemsShownMax = 10
 const nodesMax = 100
@@ -121,20 +111,4 @@ function readClaim(fields: Fields): Claim {
   const name = fields.text('name') || condition.text
   fields.endWithChoices()
   return { path: fields.path, name, condition }
-}
-
-function readBoundProbe(fields: Fields): BoundProbe {
-  const text = fields.text('call')
-  const call = text === 'api/read' || text === 'api/write' ? text : readProbe(text)
-  if (typeof call === 'string' && call !== text)
-    fields.fault('call', text.startsWith('service/') ? call : 'must be service/NAME, api/read or api/write')
-  const bounds = (name: string, read: ValueReader): Bounds => {
-    const own = fields.map(name)
-    const found = boundsOf(own, read)
-    own.endWithChoices()
-    return found
-  }
-  const probe = { answered: bounds('answered', shareOf), longestOutageMs: bounds('longestOutage', durationOf) }
-  fields.endWithChoices()
-  return { path: fields.path, name: text, call: call as BoundProbe['call'], ...probe }
 }

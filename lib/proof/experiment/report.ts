@@ -51,14 +51,20 @@ const formatShare = (share: number): string => `${Math.floor(share * 10_000 + 1e
 export function boundChecks(probe: BoundProbe, line: number, tally: ProbeReport | undefined): Check[] {
   const measures = [
     { words: 'answers', bounds: probe.answered, value: tally?.share, format: formatShare },
-    { words: 'has a longest outage of', bounds: probe.longestOutageMs, value: tally?.longestOutageMs, format: formatDuration }
+    { words: 'has a longest outage of', bounds: probe.longestOutageMs, value: tally?.longestOutageMs, format: formatDuration },
+    ...probe.latencyMs.map(({ percentile, bounds }) => ({
+      words: `has a ${percentile} latency of`,
+      bounds,
+      value: tally?.latencyMs?.[percentile],
+      format: (ms: number) => `${ms}ms`
+    }))
   ]
   return measures
     .filter(({ bounds }) => isBounded(bounds))
     .map(({ words, bounds, value, format }) => ({
       ...{ group: 'probe', name: `${probe.name} ${words} ${formatBounds(bounds, format)}`, line, atMs: 0, tookMs: 0 },
-      result: value === undefined ? 'skipped' : isWithin(value, bounds) ? 'passed' : 'failed',
-      detail: value === undefined ? '' : `it was ${format(value)}`
+      result: tally === undefined ? 'skipped' : value !== undefined && isWithin(value, bounds) ? 'passed' : 'failed',
+      detail: tally === undefined ? '' : value === undefined ? 'no call succeeded' : `it was ${format(value)}`
     }))
 }
 

@@ -104,7 +104,8 @@ export class ExperimentRun {
     const bounds = probers.flatMap(({ probe }, at) =>
       boundChecks(probe, this.#experiment.lineOf(probe.path), errors.length > 0 ? undefined : probes[at])
     )
-    const warnings = performer.warnings
+    const steps = singlesOf(this.#experiment.steps)
+    const warnings = [...performer.warnings, ...(this.#beganMs === undefined ? [] : probers.flatMap(prober => prober.warnings(steps)))]
     const checks = [...this.checks, ...bounds]
     const result = errors.length > 0 ? 'error' : checks.some(check => check.result === 'failed') ? 'failed' : 'passed'
     this.report = {

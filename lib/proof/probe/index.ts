@@ -1,6 +1,22 @@
-// Probes call a Service continuously during faults, and report what its callers saw. This folder does no I/O.
+// Probes call a Service or run a command continuously during faults, and report what a client saw. This folder does no I/O.
 
-export { callersOf, type Probe, type ProbeAnswer, probeEveryMs, probeTimeoutMs, readProbe } from './probe.js'
+export { backendsOf } from './backends.js'
+export { type Caller, type CallerNode, chooseCaller } from './caller.js'
+export { commandTarget, judgeCommand } from './command.js'
+export { percentiles } from './latency.js'
+export {
+  failure,
+  type Probe,
+  type ProbeAnswer,
+  probeEveryMs,
+  probeTimeoutMs,
+  readPodProbe,
+  readProbe,
+  timedOut,
+  withBaseline
+} from './probe.js'
 export { probeLines } from './report.js'
-export { simulatedAnswer } from './simulated.js'
+export { policyWarnings, portOf, type ServiceView } from './service.js'
+export { type ClientSockets, callService } from './service-call.js'
+export { SimulatedCalls, type SimulatedView } from './simulated.js'
 export { type ProbeReport, ProbeTally } from './tally.js'

@@ -1,24 +1,65 @@
-// Defines a probe: which Service is called, and from which node.
+// Defines a probe: what is called, from which node, and which responses count as a success.
+
+import type { Backend } from './backends.js'
 
 export interface Probe {
   /** As it was written. */
   readonly text: string
   readonly namespace: string
+  /** The name of a Service. With `command`, the name of a pod, which may contain `*`. */
   readonly name: string
-  /** Absent: its first TCP port. */
+  /** Default: the Service's first TCP port. */
   readonly port?: number
   readonly path: string
+  /** Default: HTTP. */
+  readonly protocol?: 'tcp'
+  readonly command?: readonly string[]
+  readonly container?: string
+  /** The client's node. By default, `chooseCaller` picks one for each call. */
+  readonly node?: string
+  /** The only HTTP statuses that count as a success. */
+  readonly statuses?: readonly number[]
+  /** Text that the response's body or the command's output must contain. */
+  readonly body?: string
+  readonly timeoutMs?: number
+  /** The status of the call before the first fault. */
+  readonly baseline?: number
 }
 
 export interface ProbeAnswer {
   readonly isAnswered: boolean
   /** Empty if it was answered. */
   readonly why: string
+  /** Present if the call succeeded or timed out. A quick refusal says nothing about latency. */
+  readonly tookMs?: number
+  /** The client's node. */
+  readonly node?: string
+  readonly port?: number
+  readonly status?: number
+  readonly backends?: readonly Backend[]
+  /** Failures that a real client could see, but this call could not. */
+  readonly warnings?: readonly string[]
 }
 
 export const probeEveryMs = 100
 /** A later answer counts as none. */
 export const probeTimeoutMs = 1_000
+/** The status of a reply that is not HTTP. */
+export const notHttp = 0
+
+export const failure = (why: string): ProbeAnswer => ({ isAnswered: false, why })
+
+export const timedOut = (timeoutMs: number, what = 'answer'): ProbeAnswer => ({
+  ...failure(`no ${what} within ${timeoutMs} ms`),
+  tookMs: timeoutMs
+})
+
+/** Like a real client, a probe keeps the port of its first successful call, and expects similar responses from then on. */
+export const withBaseline = (probe: Probe, { port, status }: ProbeAnswer): Probe => ({
+  ...(port !== undefined && { port }),
+  ...(status !== undefined && { baseline: status }),
+  ...probe
+})
 
 const label = '[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?'
 const form = new RegExp(`^(?:services?|svc)/(${label})(?:\\.(${label}))?(?::(\\d{1,5}))?(/[!-~]{0,1000})?$`)
@@ -32,12 +73,10 @@ export function readProbe(text: string): Probe | string {
   return port >= 1 && port <= 65_535 ? { text, namespace, name, port, path } : 'a port from 1 to 65535'
 }
 
-/**
- * The nodes in the order in which a call is tried from them: those with the fewest broken ways (`from>to`) come first. A probe
- * measures the Service, so its caller stays out of the faults as far as it can.
- */
-export function callersOf(nodes: readonly string[], brokenWays: readonly string[]): string[] {
-  const counts = new Map<string, number>()
-  for (const machine of brokenWays.flatMap(way => way.split('>'))) counts.set(machine, (counts.get(machine) ?? 0) + 1)
-  return nodes.toSorted((a, b) => (counts.get(a) ?? 0) - (counts.get(b) ?? 0))
+const podForm = new RegExp(`^pods?/([-a-z0-9*]{1,253})(?:\\.(${label}))?$`)
+
+/** Reads `pod/client` or `pod/client-*.shop`. A string says what was expected instead. */
+export function readPodProbe(text: string): Probe | string {
+  const [, name, namespace = 'default'] = podForm.exec(text) ?? []
+  return name === undefined ? 'pod/NAME[.NAMESPACE], such as pod/client-*' : { text, namespace, name, path: '/' }
 }

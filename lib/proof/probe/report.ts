@@ -3,16 +3,29 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Outage, ProbeReport } from './tally.js'
 
-const shownMax = 10
+const shownMax = 5
+const nodesShownMax = 4
 
-export function probeLines(name: string, { calls, answered, share, longestOutageMs, outageCount, outages }: ProbeReport): string[] {
+export function probeLines(name: string, report: ProbeReport): string[] {
+  const { calls, answered, share, longestOutageMs, outageCount, outages, degraded, latencyMs, nodes } = report
   // The share is rounded down, so that only a Service that always answered has 100%.
   const head = `${name} answered ${answered} of ${calls} calls (${Math.floor(share * 1000) / 10}%)`
-  if (outageCount === 0) return [head]
+  const lines = [outageCount === 0 ? head : `${head}; longest outage: ${formatDuration(longestOutageMs)}`]
+  if (nodes.length > 0) lines.push(`  called from ${nodes.length > nodesShownMax ? `${nodes.length} nodes` : nodes.join(', ')}`)
+  if (latencyMs !== null)
+    lines.push(
+      `  latency: ${Object.entries(latencyMs)
+        .map(([percentile, ms]) => `${percentile} ${formatDuration(ms)}`)
+        .join(', ')}`
+    )
+  if (degraded !== null && outageCount > 1) {
+    const period = `between ${formatDuration(degraded.atMs)} and ${formatDuration(degraded.atMs + degraded.lastedMs)}`
+    lines.push(`  ${Math.ceil((100 * (calls - answered)) / degraded.calls)}% of the calls ${period} failed, in ${outageCount} outages`)
+  }
   const longest = new Set(outages.toSorted((a, b) => b.lastedMs - a.lastedMs).slice(0, shownMax))
   const more = outageCount - longest.size
   return [
-    `${head}; longest outage: ${formatDuration(longestOutageMs)}`,
+    ...lines,
     ...outages.filter(outage => longest.has(outage)).flatMap(outageLines),
     ...(more > 0 ? [`  and ${more} shorter ${more === 1 ? 'outage' : 'outages'}`] : [])
   ]

@@ -1,44 +1,128 @@
-// Decides whether a call to a Service would succeed in a simulated cluster, whose containers serve nothing. It succeeds if an endpoint that
-// kube-proxy would choose has running containers on a running node that the caller can reach.
-// Nothing is sent, so a probe does not change the run.
+// Works out how a call to a Service would end in a simulated cluster, which has no servers, no kube-proxy and no DNS server. The call
+// takes the same steps as on threads: a lookup, the choice of an endpoint, a handshake and a request.
+//
+// Guarantee: nothing is sent and the random numbers are its own, so a probe does not change the run.
 
 import type { EndpointSlice, Pod, Service } from '../../kubernetes/kinds/index.js'
-import { type Balancer, probedRule, rulesOf, serviceNameLabel, withoutRules } from '../../kubernetes/proxy/index.js'
-import { callersOf, type Probe, type ProbeAnswer } from './probe.js'
+import { Balancer, type ProxyMode, rulesOf, serviceNameLabel } from '../../kubernetes/proxy/index.js'
+import { drawDelayMs, isRejecting, type LinkCondition } from '../../runtime/actor/index.js'
+import type { Random } from '../../runtime/std/index.js'
+import { backendsOf } from './backends.js'
+import { chooseCaller } from './caller.js'
+import { failure, type Probe, type ProbeAnswer, probeTimeoutMs, timedOut } from './probe.js'
+import { isHeadless, noEndpoint, policyWarnings, portOf, readyAddresses, type ServiceView } from './service.js'
 
-export interface SimulatedSight {
-  /** The objects as they were last stored, by the beginning of their keys: `pods/default/`. */
-  objects(prefix: string): readonly unknown[]
-  readonly balancer: Balancer
-  readonly nodes: readonly string[]
-  /** Whether that machine is up and not paused. */
-  runs(node: string): boolean
-  /** The ways that are cut, as `from>to`. */
-  readonly cuts: readonly string[]
+interface Route {
+  readonly out: LinkCondition
+  readonly back: LinkCondition
 }
 
-const unanswered = (why: string): ProbeAnswer => ({ isAnswered: false, why })
+export interface SimulatedView {
+  /** The objects as they were last stored, by the beginning of their keys: `pods/default/`. */
+  objects(prefix: string): readonly unknown[]
+  readonly nodes: readonly SimulatedNode[]
+  /** As `from>to`. */
+  readonly faultyLinks: readonly string[]
+  readonly nowMs: number
+  route(node: string, to: Pod | 'dns'): Route
+  isPaused(pod: Pod): boolean
+}
 
-export function simulatedAnswer({ namespace, name, port }: Probe, sight: SimulatedSight): ProbeAnswer {
-  const { objects, nodes, runs, cuts } = sight
-  const [caller] = callersOf(nodes.filter(runs), cuts)
-  if (caller === undefined) return unanswered('no running node can call it')
-  const service = (objects(`services/specs/${namespace}/`) as readonly Service[]).find(({ metadata }) => metadata.name === name)
-  const slices = (objects(`endpointslices/${namespace}/`) as readonly EndpointSlice[]).filter(
-    ({ metadata }) => metadata.labels?.[serviceNameLabel] === name
-  )
-  if (service === undefined) return unanswered('there is no such Service')
-  const rule = probedRule(rulesOf(service, slices, { node: caller, nodeAddresses: [] }), port, withoutRules(service))
-  if (typeof rule === 'string') return unanswered(rule)
-  const addresses = new Set(sight.balancer.choose(rule, caller, true, 0).endpoints.map(({ address }) => address))
-  const serving = (objects(`pods/${namespace}/`) as readonly Pod[]).filter(
-    ({ spec, status }) =>
-      addresses.has(status?.podIP ?? '') &&
-      runs(spec.nodeName ?? '') &&
-      status?.containerStatuses?.every(({ state }) => state?.running !== undefined) === true
-  )
-  if (serving.length === 0) return unanswered('none of its endpoints is running')
-  const isReached = ({ spec: { nodeName } }: Pod): boolean =>
-    !cuts.includes(`${caller}>${nodeName}`) && !cuts.includes(`${nodeName}>${caller}`)
-  return serving.some(isReached) ? { isAnswered: true, why: '' } : unanswered(`${caller} cannot reach any of its endpoints`)
+interface SimulatedNode {
+  readonly name: string
+  readonly isRunning: boolean
+  /** It is paused or has no power, so it does not even refuse connections. */
+  readonly isSilent: boolean
+  readonly reachesApi: boolean
+  readonly zone: string | undefined
+}
+
+/** How long Linux and its resolver wait before they first send a lost packet again. */
+const resendMs = { lookup: 5_000, handshake: 1_000, data: 200 }
+const refused = failure('the connection failed (ECONNREFUSED)')
+
+export class SimulatedCalls {
+  readonly #random: Random
+  readonly #balancer: Balancer
+  /** What each node last heard about each Service. A node that cannot reach the API keeps its rules. */
+  readonly #known = new Map<string, ServiceView>()
+
+  constructor(mode: ProxyMode, random: Random) {
+    this.#random = random
+    this.#balancer = new Balancer(mode, random)
+  }
+
+  call(probe: Probe, cluster: SimulatedView): ProbeAnswer {
+    const { namespace, name } = probe
+    const { objects, nodes } = cluster
+    const service = (objects(`services/specs/${namespace}/`) as readonly Service[]).find(({ metadata }) => metadata.name === name)
+    const slices = (objects(`endpointslices/${namespace}/`) as readonly EndpointSlice[]).filter(
+      ({ metadata }) => metadata.labels?.[serviceNameLabel] === name
+    )
+    const current = { service, slices }
+    for (const node of nodes) if (node.reachesApi) this.#known.set(`${node.name} ${namespace}/${name}`, current)
+    const caller = chooseCaller(probe.node, nodes, cluster.faultyLinks)
+    if (typeof caller === 'string') return failure(caller)
+    const { node } = caller
+    const port = portOf(probe, current)
+    if (typeof port === 'string') return failure(port)
+    const pods = objects(`pods/${namespace}/`) as readonly Pod[]
+    const addresses = isHeadless(service) ? this.#pick(readyAddresses(current)) : this.#endpoints(probe, port, node, cluster)
+    const endpoints = addresses.map(address => pods.find(({ status }) => status?.podIP === address && status.phase === 'Running'))
+    const warnings = [...policyWarnings(objects(`networkpolicies/${namespace}/`).length > 0), ...caller.warnings]
+    return {
+      ...this.#send(probe, node, endpoints, cluster),
+      node,
+      port,
+      warnings,
+      backends: backendsOf(service ? [service] : [], pods, false)
+    }
+  }
+
+  #pick(addresses: string[]): string[] {
+    return addresses.splice(Math.floor(this.#random() * addresses.length), 1)
+  }
+
+  /** The addresses that the node's kube-proxy would try. */
+  #endpoints({ namespace, name }: Probe, port: number, node: string, { nodes, nowMs }: SimulatedView): string[] {
+    const { service, slices = [] } = this.#known.get(`${node} ${namespace}/${name}`) ?? {}
+    const zone = nodes.find(one => one.name === node)?.zone
+    const rules = service === undefined ? [] : rulesOf(service, slices, { node, zone, nodeAddresses: [] })
+    const rule = rules.find(({ listener }) => !listener.promised && listener.transport === 'TCP' && listener.port === port)
+    if (rule === undefined) return []
+    const { endpoints, isFewest } = this.#balancer.choose(rule, node, true, nowMs)
+    const addresses = endpoints.map(({ address }) => address)
+    return isFewest ? this.#pick(addresses) : addresses
+  }
+
+  #send(probe: Probe, node: string, endpoints: readonly (Pod | undefined)[], cluster: SimulatedView): ProbeAnswer {
+    const { timeoutMs = probeTimeoutMs } = probe
+    const lookupMs = this.#roundTripMs(cluster.route(node, 'dns'), resendMs.lookup, timeoutMs)
+    if (lookupMs > timeoutMs) return timedOut(timeoutMs, 'answer from DNS')
+    let last = failure(noEndpoint)
+    for (const [index, pod] of endpoints.entries()) {
+      const home = cluster.nodes.find(({ name }) => name === pod?.spec.nodeName)
+      last = refused
+      if (pod === undefined || home === undefined) continue
+      const route = cluster.route(node, pod)
+      if (isRejecting(route.out, route.back) || (!home.isRunning && index + 1 < endpoints.length)) continue
+      let tookMs = lookupMs + this.#roundTripMs(route, resendMs.handshake, timeoutMs)
+      if (tookMs > timeoutMs || home.isSilent) return timedOut(timeoutMs)
+      if (!home.isRunning || pod.status?.containerStatuses?.every(({ state }) => state?.running !== undefined) !== true) continue
+      // The kernel completes a handshake even for a process that is frozen.
+      if (probe.protocol !== 'tcp')
+        tookMs += cluster.isPaused(pod) ? Number.POSITIVE_INFINITY : this.#roundTripMs(route, resendMs.data, timeoutMs)
+      return tookMs > timeoutMs ? timedOut(timeoutMs) : { isAnswered: true, why: '', tookMs }
+    }
+    return last
+  }
+
+  /** Stops counting once it is over `timeoutMs`. */
+  #roundTripMs({ out, back }: Route, firstResendMs: number, timeoutMs: number): number {
+    const isLost = ({ cut, loss = 0 }: LinkCondition): boolean => cut === true || this.#random() < loss
+    let tookMs = drawDelayMs(out, this.#random) + drawDelayMs(back, this.#random)
+    // The extra millisecond makes a packet that is resent exactly at the timeout too late.
+    for (let waitMs = firstResendMs; tookMs <= timeoutMs && (isLost(out) || isLost(back)); waitMs *= 2) tookMs += waitMs + 1
+    return tookMs
+  }
 }

@@ -3,6 +3,8 @@
 // An outage lasts from the first failed call to the next successful one. Attribution uses only time: the active fault that began last, or
 // else the fault that ended last. Node and pod faults take precedence, because pods keep serving without a control plane.
 
+import { type Backend, backendWarnings } from './backends.js'
+import { type Latency, LatencyHistogram } from './latency.js'
 import { type ProbeAnswer, probeEveryMs } from './probe.js'
 
 export interface Outage {
@@ -28,6 +30,13 @@ export interface ProbeReport {
   readonly outageCount: number
   /** In time order. If there are very many, only the longest are kept. */
   readonly outages: readonly Outage[]
+  /** The period from the first failed call to the end of the last outage, and the number of calls in it. Null if none failed. */
+  readonly degraded: { readonly atMs: number; readonly lastedMs: number; readonly calls: number } | null
+  /** Covers the calls that succeeded or timed out. Null if there were none. */
+  readonly latencyMs: Latency | null
+  /** The nodes from which calls were made, in the order of their first call. */
+  readonly nodes: readonly string[]
+  readonly warnings: readonly string[]
 }
 
 interface Strike {
@@ -51,6 +60,24 @@ export class ProbeTally {
   #open: Outage | undefined
   readonly #outages: Outage[] = []
   readonly #faults: Strike[] = []
+  readonly #everyMs: number
+  readonly #latency = new LatencyHistogram()
+  readonly #nodes = new Set<string>()
+  readonly #warnings = new Set<string>()
+  #backends: readonly Backend[] | undefined
+  #degraded: ProbeReport['degraded'] = null
+  #callsBeforeFailure = 0
+
+  constructor(everyMs = probeEveryMs) {
+    this.#everyMs = everyMs
+  }
+
+  /** Notes the warnings and pods of a call, without counting it. */
+  observe({ backends, warnings = [] }: ProbeAnswer): void {
+    const changes = backends && this.#backends ? backendWarnings(this.#backends, backends) : []
+    for (const warning of [...warnings, ...changes]) this.#warnings.add(warning)
+    this.#backends = backends ?? this.#backends
+  }
 
   /** Notes that a fault began. Call the result when it ends, or with `never` if it was refused. */
   fault({
@@ -71,7 +98,12 @@ export class ProbeTally {
   }
 
   /** Calls are told in the order in which they began. */
-  called(atMs: number, { isAnswered, why }: ProbeAnswer): void {
+  called(atMs: number, answer: ProbeAnswer): void {
+    const { isAnswered, why, tookMs, node } = answer
+    this.observe(answer)
+    if (tookMs !== undefined) this.#latency.add(tookMs)
+    if (node !== undefined) this.#nodes.add(node)
+    if (this.#degraded === null) this.#callsBeforeFailure = this.#calls
     this.#calls++
     const open = this.#open
     if (isAnswered) {
@@ -82,7 +114,9 @@ export class ProbeTally {
     }
     if (open === undefined) this.#outageCount++
     const outage = open ?? { atMs: Math.round(atMs), lastedMs: 0, calls: 0, why, isOver: false, ...this.#blame(atMs) }
-    this.#open = { ...outage, calls: outage.calls + 1, lastedMs: Math.round(atMs - outage.atMs) + probeEveryMs }
+    this.#open = { ...outage, calls: outage.calls + 1, lastedMs: Math.round(atMs - outage.atMs) + this.#everyMs }
+    const sinceMs = this.#degraded?.atMs ?? outage.atMs
+    this.#degraded = { atMs: sinceMs, lastedMs: Math.round(atMs - sinceMs) + this.#everyMs, calls: this.#calls - this.#callsBeforeFailure }
   }
 
   report(): ProbeReport {
@@ -93,7 +127,11 @@ export class ProbeTally {
       share: this.#calls === 0 ? 0 : this.#answered / this.#calls,
       longestOutageMs: Math.max(0, ...outages.map(({ lastedMs }) => lastedMs)),
       outageCount: this.#outageCount,
-      outages
+      outages,
+      degraded: this.#degraded,
+      latencyMs: this.#latency.report(),
+      nodes: [...this.#nodes],
+      warnings: [...this.#warnings]
     }
   }
 

@@ -7,8 +7,8 @@ import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'
 import { type ApiClient, failed, ok, type Result, statusError, type WatchEvent, watchEvents } from '../../kubernetes/client/index.js'
 import { defaultVersion, resourceOf } from '../../kubernetes/gates/index.js'
 import { healthOf } from '../../kubernetes/health/index.js'
+import { PodFaults } from '../../kubernetes/kubelet/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
-import { Balancer } from '../../kubernetes/proxy/index.js'
 import { ObjectTeller } from '../../page/chronicle/index.js'
 import { defaultShape, plan, simulatedGround } from '../../plan/index.js'
 import {
@@ -21,7 +21,7 @@ import {
   type Report,
   tickMs
 } from '../../proof/experiment/index.js'
-import { type Probe, type ProbeAnswer, simulatedAnswer } from '../../proof/probe/index.js'
+import { type Probe, type ProbeAnswer, SimulatedCalls, type SimulatedView } from '../../proof/probe/index.js'
 import { type Flow, machineOf } from '../../runtime/actor/index.js'
 import { seededRandom } from '../../runtime/std/index.js'
 import type { TracedObject, TraceRecord } from '../../runtime/trace/index.js'
@@ -60,7 +60,7 @@ class SimulatedHost implements ExperimentHost {
   /** The machines that a fault has hit as a whole. Containers are simulated by their kubelet, but outlive a fault that hits it alone. */
   readonly #hit = new Set<string>()
   readonly #apiservers: number
-  readonly #balancer: Balancer
+  readonly #calls: SimulatedCalls
   #requests = 0
 
   constructor({ cluster: shape }: Experiment, { cast, seed, record }: PlayOptions) {
@@ -73,7 +73,7 @@ class SimulatedHost implements ExperimentHost {
       record?.(told)
     })
     this.cluster = new SimulatedCluster({ cast: { ...cast, machines }, seed, onlooker: { record: told => record?.(told), message } })
-    this.#balancer = new Balancer({ ...defaultShape, ...shape }.proxyMode, seededRandom(seed))
+    this.#calls = new SimulatedCalls({ ...defaultShape, ...shape }.proxyMode, seededRandom(seed))
     this.#apiservers = shape?.apiservers ?? defaultShape.apiservers
     this.#nodes = machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet')).map(({ name }) => name)
     this.cluster.injector.listen(({ type, record: { targets } }) => {
@@ -136,13 +136,39 @@ class SimulatedHost implements ExperimentHost {
   }
 
   probe(probe: Probe): Later<ProbeAnswer> {
-    const { links } = this.cluster.injector.conditions
-    const runs = (node: string): boolean =>
-      !this.#hit.has(node) || this.cluster.parts().some(({ address, state }) => address === `${node}/kubelet` && state === 'running')
-    const cuts = Object.keys(links).filter(way => links[way]?.cut === true)
+    if (probe.command === undefined) return { done: true, value: this.#calls.call(probe, this.#view()) }
+    return { done: true, value: undefined, error: 'simulated containers run no command: remove --sim, or call a Service' }
+  }
+
+  #view(): SimulatedView {
+    const { conditions } = this.cluster.injector
+    const { links, unpowered } = conditions
+    const parts = this.cluster.parts()
+    const apiMachines = parts
+      .filter(({ role, state }) => role === 'apiserver' && state === 'running')
+      .map(({ address }) => machineOf(address))
+    const isOpen = (way: string): boolean => links[way]?.cut !== true && links[way]?.loss !== 1
+    const nodes = this.#nodes.map(name => {
+      const state = this.#hit.has(name) ? parts.find(({ address }) => address === `${name}/kubelet`)?.state : 'running'
+      return {
+        name,
+        isRunning: state === 'running',
+        isSilent: state === 'paused' || unpowered.includes(name),
+        reachesApi: apiMachines.some(machine => isOpen(`${name}>${machine}`) && isOpen(`${machine}>${name}`)),
+        zone: (this.#objects.get(`minions/${name}`) as ApiObject | undefined)?.metadata.labels?.['topology.kubernetes.io/zone']
+      }
+    })
+    const podFaults = new PodFaults(conditions.pods)
     return {
-      done: true,
-      value: simulatedAnswer(probe, { objects: prefix => this.#stored(prefix), nodes: this.#nodes, runs, cuts, balancer: this.#balancer })
+      objects: prefix => this.#stored(prefix),
+      nodes,
+      faultyLinks: Object.keys(links),
+      nowMs: this.nowMs(),
+      route: (node, to) =>
+        to === 'dns'
+          ? { out: {}, back: {} }
+          : { out: links[`${node}>${to.spec.nodeName}`] ?? {}, back: links[`${to.spec.nodeName}>${node}`] ?? {} },
+      isPaused: pod => pod.spec.containers.some(container => podFaults.pauses(pod, container))
     }
   }
 

@@ -161,8 +161,8 @@ t.test('services reach their pods, from the right address', { skip }, async t =>
 
   await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /)
   const seen = new Set<string>()
-  for (let i = 0; i < 4; i++) seen.add(await said(`${S}.0.10`, 80, `${P}.1.7`))
-  t.strictSame([...seen].sort(), [`.1.5 sees ${P}.1.7`, `.2.5 sees ${P}.1.7`], 'in turn, and the pod sees who asks')
+  for (let i = 0; i < 60 && seen.size < 2; i++) seen.add(await said(`${S}.0.10`, 80, `${P}.1.7`))
+  t.strictSame([...seen].sort(), [`.1.5 sees ${P}.1.7`, `.2.5 sees ${P}.1.7`], 'both are chosen, and the pod sees who asks')
   t.match(await eventually(() => said('127.0.0.1', nodePort), / sees /), /sees 127\.0\.0\.1/, 'a NodePort on 127.0.0.1')
   t.match(await said(`${P}.2.1`, nodePort), / sees /, 'and on the address of a node')
   t.match(await said(`${P}.2.1`, nodePort, `${P}.1.7`), / sees /, 'also for a pod of another node')
@@ -181,10 +181,9 @@ t.test('services reach their pods, from the right address', { skip }, async t =>
   for (let i = 0; i < 3; i++) t.match(await said('127.0.0.1', nodePort + 1), /^\.2\.5/, '127.0.0.1 finds it')
   t.match(await said(`${P}.1.1`, nodePort + 1, `${P}.1.7`), /^\.2\.5/, 'a pod reaches all')
 
-  // The kube-proxies are not at the same turn any more.
   await eventually(() => said(`${S}.0.14`, 80, `${P}.1.7`), / sees /)
   const faithful = new Set<string>()
-  for (let i = 0; i < 4; i++) faithful.add(await said(`${S}.0.14`, 80))
+  for (let i = 0; i < 12; i++) faithful.add(await said(`${S}.0.14`, 80))
   t.equal(faithful.size, 1, `session affinity, for clients from outside, too: ${[...faithful]}`)
 
   harness.tell('control-0/apiserver', 'change', slice('web', one.at, [[`${P}.2.5`, 'worker-2']], '2'))

@@ -1,8 +1,8 @@
-// Tests the probe syntax, how calls add up to outages, and whether a simulated cluster would respond.
+// Tests the probe syntax, how calls add up to outages, and which node calls.
 
 import t from 'tap'
-import { Balancer } from '../../../lib/kubernetes/proxy/index.js'
-import { type Probe, ProbeTally, probeLines, readProbe, simulatedAnswer } from '../../../lib/proof/probe/index.js'
+import { readProbeFlag } from '../../../lib/proof/experiment/index.js'
+import { chooseCaller, ProbeTally, probeLines, readProbe } from '../../../lib/proof/probe/index.js'
 
 t.test('how a probe is written', async t => {
   t.strictSame(readProbe('service/web'), { text: 'service/web', namespace: 'default', name: 'web', path: '/' })
@@ -30,6 +30,7 @@ t.test('calls that fail in a row are one outage, with the fault behind it', asyn
   })
   t.strictSame(probeLines('service/web', report), [
     'service/web answered 4 of 10 calls (40%); longest outage: 300ms',
+    '  60% of the calls between 0ms and 1.0s failed, in 3 outages',
     ...['  at 0ms, for 100ms: refused', '    before any fault'],
     ...['  at 300ms, for 300ms: refused', '    after kill worker-1'],
     ...['  at 800ms, for 200ms until the end: refused', '    after cut worker-2']
@@ -41,35 +42,34 @@ t.test('of very many outages the longest are kept, and all are counted', async t
   t.strictSame([outages.length, outageCount, longestOutageMs], [1_000, 1_201, 300])
 })
 
-t.test('a simulated cluster answers if an endpoint runs and is reached', async t => {
-  const why = ({ ready = true, state = { running: {} } as object, down = [] as string[], cuts = [] as string[], text = 'service/web' }) => {
-    const objects: Record<string, object[]> = {
-      'services/specs/default/': [
-        { metadata: { name: 'web', namespace: 'default' }, spec: { clusterIP: '10.96.0.5', ports: [{ port: 80 }] } }
-      ],
-      'endpointslices/default/': [
-        {
-          metadata: { labels: { 'kubernetes.io/service-name': 'web' } },
-          ...{ addressType: 'IPv4', ports: [{ port: 80 }], endpoints: [{ addresses: ['10.0.1.2'], conditions: { ready } }] }
-        }
-      ],
-      'pods/default/': [{ spec: { nodeName: 'a' }, status: { podIP: '10.0.1.2', containerStatuses: [{ state }] } }]
-    }
-    const sight = {
-      objects: (prefix: string) => objects[prefix] ?? [],
-      balancer: new Balancer('iptables', () => 0),
-      nodes: ['a', 'b', 'c'],
-      runs: (node: string) => !down.includes(node),
-      cuts
-    }
-    return simulatedAnswer(readProbe(text) as Probe, sight).why
-  }
-  t.equal(why({}), '')
-  t.equal(why({ cuts: ['b>a', 'b>c'] }), '', 'the caller is not on the node that is cut off')
-  t.equal(why({ cuts: ['a>b', 'a>c'] }), 'b cannot reach any of its endpoints')
-  t.equal(why({ down: ['a'] }), 'none of its endpoints is running', 'though the API still lists it as ready')
-  t.equal(why({ state: { waiting: {} } }), 'none of its endpoints is running')
-  t.equal(why({ ready: false }), 'it has no ready endpoint')
-  t.equal(why({ text: 'service/web:81' }), 'it has no TCP port 81')
-  t.equal(why({ text: 'service/other' }), 'there is no such Service')
+t.test('latency percentiles include timeouts, but not refusals', async t => {
+  const tally = called(new ProbeTally(), 'xxx')
+  t.equal(tally.report().latencyMs, null)
+  for (let tookMs = 99; tookMs > 0; tookMs--) tally.called(0, { isAnswered: true, why: '', tookMs })
+  tally.called(0, { isAnswered: false, why: 'late', tookMs: 1000 })
+  t.strictSame(tally.report().latencyMs, { p50: 50, p90: 90, p95: 95, p99: 99, max: 1000 })
+})
+
+t.test('the default client avoids faults, and warns about the running nodes that it avoids', async t => {
+  const nodes = (first: object) => ['a', 'b', 'c'].map(name => ({ name, isRunning: true, ...(name === 'a' && first) }))
+  t.strictSame(chooseCaller(undefined, nodes({ isRunning: false }), []), { node: 'b', warnings: [] })
+  t.match(chooseCaller(undefined, nodes({ isProxyDown: true }), []), { node: /^b$/, warnings: [/node: a/] })
+  t.match(chooseCaller(undefined, nodes({}), ['a>b']), { node: /^c$/, warnings: [/node: b/] })
+  t.strictSame(chooseCaller('a', nodes({}), ['a>b']), { node: 'a', warnings: [] })
+  t.equal(chooseCaller('a', nodes({ isRunning: false }), []), "the client's node a is not running")
+})
+
+t.test('an option that cannot take effect is rejected', async t => {
+  const rows: [string, RegExp][] = [
+    ['service/a, protocol: tcp, status: 200', /status: is not known/],
+    ['service/a/path, protocol: tcp', /cannot have a path/],
+    ['service/a, command: [ls]', /command: is not known/],
+    ['service/a, status: []', /status: must be/],
+    ['service/a, body: ""', /body: has no value/],
+    ['service/a, every: 1ms', /every: must be from 20ms/],
+    ['service/a, latency: { p99: { atMost: 1s } }', /can never fail/],
+    ['pod/a', /command: is required/],
+    ['api/read, node: a', /node: is not known/]
+  ]
+  for (const [text, error] of rows) t.match(readProbeFlag(`{ call: ${text} }`), error, text)
 })

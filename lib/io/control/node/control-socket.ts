@@ -14,7 +14,7 @@ export interface ControlRequest {
 export type ControlReply = { readonly result: unknown } | { readonly error: string }
 
 const requestBytesMax = 1 << 20
-const connectionsMax = 64
+const connectionsMax = 640 // Each unfinished call of a probe holds one.
 const socketPathMax = 100 // The system's own limit is about 107 bytes.
 const idleTimeoutMs = 10 * 60_000
 const folderPrefix = 'kabuki-control-'

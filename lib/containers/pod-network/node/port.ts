@@ -1,0 +1,137 @@
+// The real client-sockets port. A Node thread cannot enter a network namespace, so each client is a child process.
+//
+// A child exits when its channel closes, which also happens when this thread is killed. Its namespace and link disappear with it.
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import { refusalOf, socketError } from '../../../io/network/index.js'
+import { type Later, portOf } from '../../../runtime/actor/index.js'
+import type { PortLoader } from '../../../runtime/threads/index.js'
+import type { ClientSocketsProtocol } from '../index.js'
+import { feed } from './cluster-network.js'
+import { PodNetwork } from './pod-network.js'
+
+/** Beyond this number, the client that was used least recently is closed. */
+const clientsMax = 16
+
+const script = `
+const [net, http, dgram] = ['net', 'http', 'dgram'].map(name => require('node:' + name))
+const collect = (stream, bytesMax, done) => {
+  let bytes = Buffer.alloc(0)
+  stream.on('data', chunk => (bytes = Buffer.concat([bytes, chunk])).length >= bytesMax && done(bytes.subarray(0, bytesMax)))
+  return stream.on('end', () => done(bytes))
+}
+const operations = {
+  dial: ({ address, port }, done) => net.connect(port, address, done),
+  fetch: ({ address: host, port, method, path, headers, bodyBytesMax }, done, fail) =>
+    http.request({ host, port, method, path, headers, agent: false }, response =>
+      collect(response, bodyBytesMax, body => done({ status: response.statusCode, body })).on('error', fail)).end(),
+  exchange({ transport, address, port, bytes, bodyBytesMax }, done, fail) {
+    if (transport === 'TCP') return collect(net.connect(port, address).end(bytes), bodyBytesMax, done)
+    const socket = dgram.createSocket('udp4', done)
+    socket.connect(port, address, error => (error ? fail(error) : socket.send(bytes)))
+    return Object.assign(socket, { destroy: socket.close })
+  }
+}
+process.on('disconnect', () => process.exit()).on('message', ({ id, operation, request }) => {
+  if (operation === 'ping') return process.send({ id })
+  let isOver = false
+  const finish = result => {
+    if (isOver) return
+    isOver = true
+    clearTimeout(timer)
+    process.send({ id, ...result })
+    socket.destroy()
+  }
+  const fail = ({ code = 'failed' }) => finish({ code })
+  const timer = setTimeout(fail, request.timeoutMs, { code: 'ETIMEDOUT' })
+  const socket = operations[operation](request, value => finish({ value }), fail).on('error', fail)
+})`
+
+interface Reply {
+  readonly value?: unknown
+  readonly code?: string
+}
+
+class Client {
+  readonly attached: Promise<void>
+  readonly #child: ChildProcess
+  readonly #waiting = new Map<number, (reply: Reply) => void>()
+  #lastId = 0
+
+  constructor(network: PodNetwork, address: string) {
+    const child = spawn('unshare', ['--net', process.execPath, '-e', script], {
+      env: { PATH: process.env.PATH }, // Without NODE_OPTIONS.
+      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+      serialization: 'advanced'
+    })
+    const fail = (): void => {
+      for (const settle of this.#waiting.values()) settle({ code: 'EPIPE' })
+    }
+    child.on('message', (reply: Reply & { readonly id: number }) => this.#waiting.get(reply.id)?.(reply))
+    this.#child = child.on('error', fail).on('exit', fail)
+    this.attached = this.request('ping', {}).then(() => network.attach(address, address, child.pid as number))
+    this.attached.catch(() => this.close())
+  }
+
+  get isAlive(): boolean {
+    return this.#child.connected
+  }
+
+  request(operation: string, request: object): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const id = ++this.#lastId
+      this.#waiting.set(id, ({ value, code }) => {
+        this.#waiting.delete(id)
+        if (code === undefined) resolve(value)
+        else reject(socketError(code, `${operation} failed in the client's process`))
+      })
+      this.#child.send({ id, operation, request })
+    })
+  }
+
+  close(): void {
+    this.#child.kill('SIGKILL')
+  }
+}
+
+interface Events {
+  finished(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
+}
+
+export const loadClientSockets: PortLoader = async () => services => (_owner, post) => {
+  const network = new PodNetwork(services, { script: (lines, input = '') => feed(lines, input), atEnd: () => undefined })
+  const clients = new Map<string, Client>()
+  const clientAt = async (address = ''): Promise<Client> => {
+    const known = clients.get(address)
+    const client = known?.isAlive ? known : new Client(network, address)
+    clients.delete(address)
+    for (const [oldest, unused] of clients) if (clients.size >= clientsMax && clients.delete(oldest)) unused.close()
+    clients.set(address, client)
+    await client.attached
+    return client
+  }
+  const respond = <R>(ctx: { defer(): Later<R> }, work: Promise<unknown>): Later<R> => {
+    const later = ctx.defer()
+    void work.catch(refusalOf).then(outcome => post('finished', { later, outcome }))
+    return later
+  }
+  const forward = async (operation: string, request: { readonly from?: string }): Promise<unknown> =>
+    (await clientAt(request.from)).request(operation, request)
+  return portOf<ClientSocketsProtocol & Events>({
+    name: 'client-sockets',
+    on: {
+      attach: (ctx, _state, { address }) =>
+        respond(
+          ctx,
+          clientAt(address).then(() => undefined)
+        ),
+      dial: (ctx, _state, request) => respond(ctx, forward('dial', request)),
+      fetch: (ctx, _state, request) => respond(ctx, forward('fetch', request)),
+      exchange: (ctx, _state, request) => respond(ctx, forward('exchange', request)),
+      finished: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome)
+    },
+    stopping() {
+      for (const client of clients.values()) client.close()
+    }
+  })
+}

@@ -1,0 +1,64 @@
+// Follows the pods behind a probe, and warns about changes that lose more calls on Kubernetes than they do here.
+//
+// On Kubernetes, a kubelet needs up to a second to notice an exit, and kube-proxy up to a second to write its rules. Here both take
+// milliseconds, and only real programs take time to open their ports.
+
+import type { Container, Pod, Service } from '../../kubernetes/kinds/index.js'
+import { getOwn } from '../../runtime/std/index.js'
+
+export interface Backend {
+  readonly uid: string
+  /** How many times its containers have exited. */
+  readonly exits: number
+  readonly isReady: boolean
+  readonly hasPreStop: boolean
+  /** It listens at once, and no probe would keep calls away from a real server that does not. */
+  readonly skipsStartup: boolean
+}
+
+const backendsMax = 500
+
+const warnings = {
+  exited: 'a container exited. Kubernetes takes longer to remove its endpoint and to restart it, so expect more failed calls there',
+  stopped:
+    'a pod without a preStop hook was stopped. Kubernetes sends it calls for up to a second longer than kabuki does, and they fail once ' +
+    'the server has exited: add a preStop sleep',
+  started:
+    'a pod was started without a readiness probe on a port. Stand-ins and simulated containers listen at once, but a real server ' +
+    'loses calls until it does: add such a probe, or use --runtime runc'
+}
+
+const checksPort = ({ readinessProbe, startupProbe }: Container): boolean =>
+  [readinessProbe, startupProbe].some(probe => probe !== undefined && probe.exec === undefined)
+
+function selects({ metadata, spec }: Service, pod: Pod): boolean {
+  const wanted = Object.entries(spec.selector ?? {})
+  if (metadata.namespace !== pod.metadata.namespace || wanted.length === 0) return false
+  return wanted.every(([key, value]) => getOwn(pod.metadata.labels ?? {}, key) === value)
+}
+
+/** The pods that those Services select, unless they are terminating. */
+export function backendsOf(services: readonly Service[], pods: readonly Pod[], hasRealPods: boolean): Backend[] {
+  const selected = pods.filter(pod => pod.metadata.deletionTimestamp === undefined && services.some(service => selects(service, pod)))
+  return selected.slice(0, backendsMax).map(({ metadata, spec, status }) => ({
+    uid: metadata.uid ?? '',
+    exits: (status?.containerStatuses ?? []).reduce(
+      (sum, { restartCount, state, lastState }) =>
+        sum + restartCount + ((state?.terminated ?? (state?.waiting && lastState?.terminated)) ? 1 : 0),
+      0
+    ),
+    isReady: status?.conditions?.some(condition => condition.type === 'Ready' && condition.status === 'True') === true,
+    hasPreStop: spec.terminationGracePeriodSeconds !== 0 && spec.containers.some(({ lifecycle }) => lifecycle?.preStop !== undefined),
+    skipsStartup: (!hasRealPods || spec.runtimeClassName === 'stand-in') && !spec.containers.some(checksPort)
+  }))
+}
+
+export function backendWarnings(before: readonly Backend[], after: readonly Backend[]): string[] {
+  const old = new Map(before.map(backend => [backend.uid, backend]))
+  const kept = new Set(after.map(({ uid }) => uid))
+  return [
+    ...(after.some(({ uid, exits }) => exits > (old.get(uid)?.exits ?? exits)) ? [warnings.exited] : []),
+    ...(before.some(({ uid, isReady, hasPreStop }) => isReady && !hasPreStop && !kept.has(uid)) ? [warnings.stopped] : []),
+    ...(after.some(({ uid, skipsStartup }) => skipsStartup && !old.has(uid)) ? [warnings.started] : [])
+  ]
+}

@@ -1,0 +1,32 @@
+// Chooses the node from which a probe calls a Service.
+//
+// By default, a probe measures the Service and not its own node, so it calls from the running node with the fewest faults. If that hides
+// what clients on another running node see, a warning says so.
+
+export interface CallerNode {
+  readonly name: string
+  readonly isRunning: boolean
+  readonly isProxyDown?: boolean
+}
+
+export interface Caller {
+  readonly node: string
+  readonly warnings: readonly string[]
+}
+
+/** `faultyLinks` are written `from>to`. A string says why no call can be made. */
+export function chooseCaller(wanted: string | undefined, nodes: readonly CallerNode[], faultyLinks: readonly string[]): Caller | string {
+  if (wanted !== undefined) {
+    const node = nodes.find(({ name }) => name === wanted)
+    if (node === undefined) return `there is no built-in node ${wanted}`
+    return node.isRunning ? { node: wanted, warnings: [] } : `the client's node ${wanted} is not running`
+  }
+  const counts = new Map<string, number>()
+  for (const machine of faultyLinks.flatMap(link => link.split('>'))) counts.set(machine, (counts.get(machine) ?? 0) + 1)
+  const faultsOf = ({ name, isProxyDown }: CallerNode): number => (isProxyDown ? faultyLinks.length + 1 : (counts.get(name) ?? 0))
+  const [best, ...others] = nodes.filter(({ isRunning }) => isRunning).sort((a, b) => faultsOf(a) - faultsOf(b))
+  if (best === undefined) return 'no running node can call it'
+  const worst = others.findLast(node => faultsOf(node) > 0)?.name
+  const warning = `clients on ${worst} were hit by a fault, but not measured: add a probe with \`node: ${worst}\``
+  return { node: best.name, warnings: worst === undefined ? [] : [warning] }
+}

@@ -1,0 +1,40 @@
+// Chooses the pod in which a probe's command runs, and judges the result.
+
+import type { Pod } from '../../kubernetes/kinds/index.js'
+import type { ExecResult } from '../../kubernetes/kubelet/index.js'
+import type { Outcome } from '../../runtime/actor/index.js'
+import { matchesGlob } from '../../runtime/std/index.js'
+import { failure, type Probe, type ProbeAnswer, probeTimeoutMs, timedOut } from './probe.js'
+
+const reasonLengthMax = 120
+
+/** The first running pod that matches, by name. Terminating and unready pods come last. A string says why there is none. */
+export function commandTarget(probe: Probe, pods: readonly Pod[]): { node: string; pod: string; container: string } | string {
+  const rankOf = ({ metadata, status }: Pod): string => {
+    const isReady = status?.conditions?.some(condition => condition.type === 'Ready' && condition.status === 'True')
+    return `${metadata.deletionTimestamp === undefined ? 0 : 1}${isReady ? 0 : 1}${metadata.name}`
+  }
+  const [pod] = pods
+    .filter(({ metadata }) => metadata.namespace === probe.namespace && matchesGlob(probe.name, metadata.name ?? ''))
+    .filter(({ spec, status }) => status?.phase === 'Running' && spec.nodeName === (probe.node ?? spec.nodeName))
+    .sort((a, b) => (rankOf(a) < rankOf(b) ? -1 : 1))
+  if (pod === undefined) return `no such pod is running${probe.node === undefined ? '' : ` on ${probe.node}`}`
+  return { node: pod.spec.nodeName ?? '', pod: pod.metadata.name ?? '', container: probe.container ?? pod.spec.containers[0]?.name ?? '' }
+}
+
+export function judgeCommand({ body, timeoutMs = probeTimeoutMs }: Probe, outcome: Outcome<ExecResult>): ProbeAnswer {
+  if (!outcome.ok) return failure(`the kubelet cannot run the command: ${outcome.error.detail || outcome.error.code}`)
+  const { code, stdout, stderr } = outcome.value
+  if (outcome.value.timedOut) return timedOut(timeoutMs)
+  const reason = new TextDecoder()
+    .decode(stderr)
+    .trim()
+    .split('\n')
+    .at(-1)
+    ?.replace(/\p{Cc}/gu, ' ')
+    .slice(0, reasonLengthMax)
+  if (code !== 0) return failure(`it exited with ${code}${reason ? `: ${reason}` : ''}`)
+  if (body !== undefined && !new TextDecoder().decode(stdout).includes(body))
+    return failure(`its output does not contain ${JSON.stringify(body)}`)
+  return { isAnswered: true, why: '' }
+}

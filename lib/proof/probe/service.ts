@@ -1,0 +1,37 @@
+// What a probe needs to know about its Service, on either host.
+
+import type { EndpointSlice, Service } from '../../kubernetes/kinds/index.js'
+import { withoutRules } from '../../kubernetes/proxy/index.js'
+import type { Probe } from './probe.js'
+
+export interface ServiceView {
+  readonly service: Service | undefined
+  readonly slices: readonly EndpointSlice[]
+}
+
+export const noService = 'there is no such Service'
+export const noEndpoint = 'it has no ready endpoint'
+
+export const isHeadless = (service: Service | undefined): boolean => service?.spec.clusterIP === 'None'
+
+export const readyAddresses = ({ slices }: ServiceView): string[] =>
+  slices.flatMap(({ endpoints }) => endpoints ?? []).flatMap(({ conditions, addresses }) => (conditions?.ready === false ? [] : addresses))
+
+/** The port to dial, or why there is none. The clients of a headless Service dial the pods' own ports. */
+export function portOf({ port }: Probe, view: ServiceView): number | string {
+  const { service, slices } = view
+  if (service === undefined) return noService
+  const isTcp = ({ protocol = 'TCP' }: { readonly protocol?: string }): boolean => protocol === 'TCP'
+  const ports = (service.spec.ports ?? []).filter(isTcp)
+  if (isHeadless(service)) {
+    const first = slices.flatMap(slice => slice.ports ?? []).find(one => isTcp(one) && (one.name ?? '') === (ports[0]?.name ?? ''))
+    return port ?? first?.port ?? (ports.length > 0 ? noEndpoint : 'it has no TCP port: add :PORT to the probe')
+  }
+  const ruleless = withoutRules(service)
+  if (ruleless !== undefined) return `it ${ruleless}`
+  return ports.find(one => one.port === (port ?? one.port))?.port ?? `it has no TCP port${port === undefined ? '' : ` ${port}`}`
+}
+
+/** The client has no labels and no namespace, so no policy could allow it. */
+export const policyWarnings = (hasPolicies: boolean): string[] =>
+  hasPolicies ? ['NetworkPolicies do not apply to this probe: to test them, use a probe that runs a command in a pod'] : []
