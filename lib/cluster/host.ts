@@ -1,8 +1,28 @@
 // The threaded runtime, configured with a cluster's ports and their shared network.
 
-import type { KernelRules } from '../containers/pod-network/node/index.js'
-import { AddressTable, addressTableBytes, firewallName, movedName, Network, natName, setFirewall } from '../io/network/index.js'
-import { type Firewall, type MovedListener, type NatUpdate, noFirewall } from '../io/sockets/index.js'
+import type { HostNetworkNode, KernelRules } from '../containers/pod-network/node/index.js'
+import {
+  AddressTable,
+  addressTableBytes,
+  assignmentName,
+  bypassName,
+  firewallName,
+  hostNetworkName,
+  movedName,
+  Network,
+  natName,
+  setFirewall,
+  trafficName
+} from '../io/network/index.js'
+import {
+  type AddressAssignment,
+  type Bypass,
+  type Firewall,
+  type MovedListener,
+  type NatUpdate,
+  noFirewall,
+  type PodTraffic
+} from '../io/sockets/index.js'
 import { machineOf } from '../runtime/actor/index.js'
 import {
   linksOf,
@@ -22,6 +42,12 @@ export class ClusterRuntime extends Runtime {
   readonly addresses = new AddressTable(this.portMemory)
   /** Present if pods are real: what threads are told of the network, the kernel is told too. */
   kernel: KernelRules | undefined
+  /** The pods that have an address of their own, as their kubelets report them. */
+  readonly pods = new Map<string, NonNullable<AddressAssignment['pod']>>()
+  /** By a pod's address, its traffic that link faults cannot reach. */
+  readonly bypasses = new Map<string, Set<string>>()
+  /** Applies the active link faults to an address whose pod has changed. The fault host sets it. */
+  onAssigned: ((address: string) => Promise<void>) | undefined
   readonly #moved = new Map<string, readonly MovedListener[]>()
 
   static start(options: RuntimeOptions): Promise<ClusterRuntime> {
@@ -52,7 +78,28 @@ export class ClusterRuntime extends Runtime {
     await Promise.all([super.setFaults(faults), this.kernel?.set({ links: linksOf(faults) })])
   }
 
+  /** Threads receive their faults again after the rules, which makes them look at their open connections. */
+  async setTraffic(traffic: PodTraffic): Promise<void> {
+    await Promise.all([super.publish(trafficName, traffic), super.setFaults(this.faults), this.kernel?.set({ traffic })])
+  }
+
+  async #assign({ address, pod }: AddressAssignment): Promise<void> {
+    const served = this.addresses.twinOf(address)
+    if (pod?.name !== this.pods.get(served)?.name) this.bypasses.delete(served)
+    if (pod === undefined) this.pods.delete(served)
+    else this.pods.set(served, pod)
+    await this.onAssigned?.(served)
+  }
+
+  #addBypass({ address, traffic }: Bypass): void {
+    const served = this.addresses.twinOf(address)
+    this.bypasses.set(served, (this.bypasses.get(served) ?? new Set<string>()).add(traffic))
+  }
+
   override async publish(name: string, value: unknown): Promise<void> {
+    if (name === bypassName) return this.#addBypass(value as Bypass)
+    if (name === assignmentName) return this.#assign(value as AddressAssignment)
+    if (name === hostNetworkName) return this.kernel?.addHostNetwork(value as HostNetworkNode)
     if (name === natName) return this.kernel?.services.update(value as NatUpdate)
     if (name.startsWith(movedName)) {
       this.#moved.set(name, value as readonly MovedListener[])

@@ -30,6 +30,11 @@ export async function openRoutedNetwork(ground: AddressGround, shape: ClusterSha
   const controls = names(apiservers, index => `control-${index}`)
   await Promise.all([routes, rules.services.open().catch(throwUnsupported)])
   if (allowHostPorts.length > 0) await loadRules(allowedPortRules(allowHostPorts))
-  await rules.set({ machines: machineRanges(ground, controls, names(nodesMax.runc, worker)) })
+  const proxied = [
+    '127.0.0.0/8',
+    ...serviceRanges(ground, given),
+    ...(shape.advertiseAddress === undefined ? [] : [shape.advertiseAddress])
+  ]
+  await rules.set({ proxied, machines: machineRanges(ground, controls, names(nodesMax.runc, worker)) })
   return rules
 }

@@ -3,7 +3,7 @@
 
 import type { ApiRule } from '../kubernetes/apiserver/index.js'
 import type { PodFault, ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
-import type { ClockCondition, DiskCondition, LinkCondition } from '../runtime/actor/index.js'
+import type { ClockCondition, DiskCondition, LinkCondition, TrafficRule } from '../runtime/actor/index.js'
 import type { PartConditions } from './part-conditions.js'
 
 export interface Conditions {
@@ -17,6 +17,8 @@ export interface Conditions {
   readonly exhausted: Record<string, readonly StarvedResource[]>
   /** By `from>to`. */
   readonly links: Record<string, LinkCondition>
+  /** The link faults of pods, and those between machines and the outside. `routeBetween` combines them with `links`. */
+  readonly traffic: TrafficRule[]
   /** By machine. */
   readonly clocks: Record<string, ClockCondition>
   /** By machine. */
@@ -34,6 +36,7 @@ export const noConditions = (): Conditions => ({
   shuttingDown: {},
   exhausted: {},
   links: {},
+  traffic: [],
   clocks: {},
   disks: {},
   pods: [],

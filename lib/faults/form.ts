@@ -49,7 +49,7 @@ const slots: Readonly<Record<Takes, readonly (readonly [name: string, help: stri
   machine: [['machine', machines]],
   node: [['node', 'a node, a glob, zone/a, or a comma-separated list']],
   link: [
-    ['machine', machines],
+    ['target', `${machines}; ${pods}`],
     ['other', 'default: all others']
   ],
   pod: [['pod', pods]],

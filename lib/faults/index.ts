@@ -39,6 +39,7 @@ export {
   type Topology,
   type Wanted
 } from './targets/topology.js'
+export { podMatcher, routeBetween } from './traffic.js'
 export { warningLine, warningLines } from './warnings.js'
 export { namesOf } from './words.js'
 export { concernsWrites, writeDelayMs } from './writes.js'

@@ -15,7 +15,7 @@ export type Takes =
   | 'rule' // The id of a rule of the API.
   | 'machine' // If a component is named, the fault hits its machine.
   | 'node' // Machines with a kubelet.
-  | 'link' // One or two groups of machines. The option `oneWay` leaves out the ways back.
+  | 'link' // One or two groups of machines or pods. The option `oneWay` leaves out the ways back.
   | 'pod'
   | 'future pod' // No pod needs to match yet.
 
@@ -81,7 +81,7 @@ export interface Hit {
   readonly held: readonly Placed[]
   /** `from>to` */
   readonly ways: readonly string[]
-  /** The machines at the two ends of a link. The second list is empty for all others. */
+  /** The machines, or the keys of the pod selections, at the two ends of a link. The second list is empty for all others. */
   readonly sides: readonly [readonly string[], readonly string[]]
   readonly pods: readonly PodInfo[]
   /** The pods for conditions, which also hit those that come later: a selector stays one, while globs and picks become names. */

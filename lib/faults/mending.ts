@@ -10,9 +10,10 @@ import { type Hit, noHit } from './kind.js'
 import { ownerOf } from './part-conditions.js'
 import { aim } from './targets/aim.js'
 import { isOwnName } from './targets/parts.js'
-import { isMeant, keyOf, selectionOf } from './targets/pods.js'
+import { isMeant, keyOf, selectionMatcher, selectionOf } from './targets/pods.js'
 import { type PodTerm, parseTarget } from './targets/syntax.js'
 import type { Topology } from './targets/topology.js'
+import { isPodLink } from './traffic.js'
 import { linesOf, namesOf, sidesOf } from './words.js'
 
 export interface Mending {
@@ -39,7 +40,7 @@ export function plainMending({ action, targets, all }: Fault, inForce: readonly 
   const named = inForce.find(({ id }) => id === first && second === undefined)
   if (named !== undefined) return ending([named])
   const target = parseTarget(first)
-  return target.of === 'pods' ? podsMending(action, first, target.pods, inForce) : undefined
+  return target.of === 'pods' && second === undefined ? podsMending(action, first, target.pods, inForce) : undefined
 }
 
 /** Throws a FaultError. */
@@ -51,9 +52,11 @@ export function aimedMending(fault: Fault, inForce: readonly InForce[], topology
   const saidSo = targets.some(text => /^(leader|follower)$|:/.test(text) && !isOwnName(text, topology)) ? inForce.filter(isSaidSo) : []
   if (saidSo.length > 0) return ending(saidSo)
   if (action === 'resume') return resuming(aim(kindOf(fault), fault, topology), inForce, topology)
-  const [ones = [], others = []] = targets.map(
-    text => aim({ takes: 'machine', mends: true, reachesForeign: true }, { action, targets: [text] }, topology).machines
-  )
+  const [ones = [], others = []] = targets.map(text => {
+    const target = parseTarget(text)
+    if (target.of === 'pods') return podEnds(target.pods, inForce)
+    return aim({ takes: 'machine', mends: true, reachesForeign: true }, { action, targets: [text] }, topology).machines
+  })
   const [inOnes, inOthers] = [new Set(ones), new Set(others)]
   const isBetween = (a = '', b = ''): boolean => inOnes.has(a) && (others.length === 0 || inOthers.has(b))
   const isHealed = (unit: string): boolean => {
@@ -61,11 +64,14 @@ export function aimedMending(fault: Fault, inForce: readonly InForce[], topology
     return to === undefined ? others.length === 0 && inOnes.has(unit) : isBetween(from, to) || isBetween(to, from)
   }
   const hit: Hit = { ...noHit, sides: [ones, others] }
+  const healed = inForce.flatMap(one => unitsOf(one.hit)).filter(isHealed)
+  if (healed.length === 0 && isPodLink(hit))
+    throw new FaultError(`no active fault names both ${targets.join(' and ')}: heal one of them, or a fault by its id`, ['targets'])
   return {
     ...nothing,
     hit,
     ends: rulesOf(inForce).filter(rule => others.length === 0 && rule.hit.parts.some(({ name }) => inOnes.has(machineOf(name)))),
-    restOf: healing(inForce.flatMap(one => unitsOf(one.hit)).filter(isHealed)),
+    restOf: healing(healed),
     done: `healed ${sidesOf(hit).join(' and ')}`
   }
 }
@@ -111,9 +117,19 @@ function releasing(rule: string | undefined, inForce: readonly InForce[]): Mendi
   ])
 }
 
+/** The keys under which these pods can be an end of a link: their own, and those of the selections that matched them. */
+function podEnds(terms: readonly PodTerm[], inForce: readonly InForce[]): string[] {
+  const matched = inForce.flatMap(({ hit }) =>
+    hit.pods.filter(pod => terms.some(term => isMeant(term, pod))).flatMap(selectionMatcher(hit.sides.flat()))
+  )
+  return [...new Set([...terms.map(term => keyOf(selectionOf(term))), ...matched])]
+}
+
 /** A fault on a label cannot spare one of its pods: it ends whole. */
 function podsMending(action: string, text: string, terms: readonly PodTerm[], inForce: readonly InForce[]): Mending {
-  const keys = new Set(terms.map(term => keyOf(selectionOf(term))))
+  const linkEnds = new Set(podEnds(terms, inForce))
+  const ways = inForce.flatMap(({ hit }) => hit.ways).filter(way => way.split('>').some(end => linkEnds.has(end)))
+  const keys = new Set([...terms.map(term => keyOf(selectionOf(term))), ...ways])
   const podsOf = ({ hit }: InForce) => hit.pods.filter(pod => terms.some(term => isMeant(term, pod)))
   const onPods = inForce.filter(one => podsOf(one).length > 0 || unitsOf(one.hit).some(unit => keys.has(unit)))
   // `resume` leaves the other faults of a paused pod active.

@@ -57,7 +57,7 @@ function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
       throw new FaultError(`${name} ${targets[0]} needs one of: ${choices.join(', ')}`, path)
     if (typeof text !== 'string') throw new FaultError(`${name} needs a target: name ${help}`, path)
     const isPod = atTarget(at, () => parseTarget(text)).of === 'pods'
-    if (isPod && !takes.includes('pod') && !(mends === true && targets.length === 1))
+    if (isPod && !takes.includes('pod') && takes !== 'link' && !(mends === true && targets.length === 1))
       throw new FaultError(`${name} does not hit pods: name the node of ${text}, which \`kubectl get pods -o wide\` shows`, path)
     if (!isPod && (takes === 'pod' || takes === 'future pod')) throw new FaultError(`${name} hits only pods: name ${help}`, path)
   }

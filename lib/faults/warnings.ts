@@ -36,7 +36,7 @@ export function runtimeWarnings(
   describe: (containers: string) => string
 ): string[] {
   const names = new Set([...hit.machines, ...hit.sides.flat(), ...hit.parts.map(({ name }) => name)])
-  const hitsPods = hit.selections.length > 0 || machines.some(({ name, isNode }) => isNode && names.has(name))
+  const hitsPods = hit.selections.length + hit.pods.length > 0 || machines.some(({ name, isNode }) => isNode && names.has(name))
   const nouns = missed.filter(runtime => runtimes.includes(runtime)).map(runtime => runtimeNouns[runtime])
   return hitsPods && nouns.length > 0 ? [describe(nouns.join(', ').replace(/, ([^,]+)$/, ' and $1'))] : []
 }

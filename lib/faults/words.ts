@@ -28,6 +28,7 @@ export const between = ({ targets: [one, other = 'all others'] }: FaultBase): st
 
 /** The names of what was hit, in target syntax. For a link, these are the names at its first end. */
 export function namesHit({ parts, machines, sides, pods, selections }: Hit): string[] {
+  if (sides[0].length > 0) return [...sides[0]]
   const podsMeant = pods.length > 0 ? pods : selections.map(({ namespace, name, selector }) => ({ namespace, name: name ?? selector }))
-  return [...parts.map(({ name }) => name), ...machines, ...sides[0], ...podsMeant.map(({ namespace, name }) => `pod/${namespace}/${name}`)]
+  return [...parts.map(({ name }) => name), ...machines, ...podsMeant.map(({ namespace, name }) => `pod/${namespace}/${name}`)]
 }

@@ -38,7 +38,7 @@ t.test('what is wrong, and where', async t => {
     [{ action: 'kill', targets: ['a'.repeat(5000)] }, ['targets', 0], /at most 4096 characters/],
     [{ action: 'kill', targets: ['pod/a,b'] }, ['targets', 0], /mixes pods/],
     [{ action: 'kill', targets: ['pod/a=(b'] }, ['targets', 0], /not a valid label selector/],
-    [{ action: 'cut', targets: ['pod/a'] }, ['targets', 0], /name the node/],
+    [{ action: 'shutdown', targets: ['pod/a'] }, ['targets', 0], /name the node/],
     [{ action: 'exhaust', targets: ['a', 'cpu'] }, ['targets', 1], /memory, disk, pids/],
     [{ ...kill, colour: 'red' }, ['colour'], /kill has no option colour: it has stayDown/],
     [{ ...kill, colour: false }, ['colour'], /no option/],

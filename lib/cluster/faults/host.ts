@@ -22,6 +22,7 @@ import { corrupt, imposeDisks } from './disk-faults.js'
 import { setLinks, stoppedNodes } from './links.js'
 import { actOnPod, imposePods } from './pod-faults.js'
 import { Survey } from './survey.js'
+import { setTraffic } from './traffic.js'
 
 export class ClusterHost extends ThreadsHost {
   readonly #cluster: ClusterInfo
@@ -99,6 +100,7 @@ export class ClusterHost extends ThreadsHost {
       ...super.imposers(),
       api: rules => this.#rules.enforce(rules),
       links: links => setLinks(cluster, links, this.#survey.foreign.hitBy(Object.keys(links))),
+      traffic: rules => setTraffic(cluster, rules),
       disks: disks => imposeDisks(cluster.runtime, disks),
       pods: pods => imposePods(cluster, pods),
       gone: (gone, before) => this.#startInstances(before.filter(machine => !gone.includes(machine)))

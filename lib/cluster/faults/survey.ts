@@ -12,6 +12,7 @@ import type { Part } from '../../runtime/threads/index.js'
 import { withAddedImages } from '../added-images.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import { ForeignNodes, type Node } from './foreign-nodes.js'
+import { bypassesOf } from './traffic.js'
 
 const managerActor = 'controller-manager'
 const elected = ['store', 'scheduler', managerActor]
@@ -58,6 +59,7 @@ export class Survey {
     const own = {
       machines,
       parts,
+      ...bypassesOf(this.#cluster),
       runtimes: runtimesOf(this.#cluster),
       ...(typeof pods === 'string' ? { pods: [], podsProblem: pods } : { pods: pods.map(podInfoOf).map(placed) })
     }

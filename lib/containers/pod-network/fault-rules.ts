@@ -4,19 +4,19 @@
 // proxy, are judged by whoever dials (lib/io/network). No packet is hit by both.
 
 import type { Firewall, MovedListener } from '../../io/sockets/index.js'
-import { isRejecting, type LinkCondition } from '../../runtime/actor/index.js'
+import type { LinkCondition } from '../../runtime/actor/index.js'
 import { getOwn } from '../../runtime/std/index.js'
-import { lookUp, nftRange, Table } from './nft.js'
+import { hostNetworkMarkMin } from './host-network.js'
+import { type EndKey, type FaultedLink, type FaultedLinks, LinkMap, type RulesOf } from './link-map.js'
+import { nftRange, Table } from './nft.js'
 import { policyRules } from './policy-rules.js'
 import { lostMark, ownMark, podLinks } from './routes.js'
 import { translatedMark } from './service-rules.js'
 import { tunnelMark } from './tunnel.js'
 
-export interface FaultedNetwork {
-  /** The addresses of each machine, as one range. */
-  readonly machines: Readonly<Record<string, string>>
-  /** By `from>to`. */
-  readonly links: ReadonlyMap<string, LinkCondition>
+export interface FaultedNetwork extends FaultedLinks {
+  /** Whether any node marks the connections of its `hostNetwork` pods. */
+  readonly hasHostNetwork?: boolean
   /** Machines without power. */
   readonly silent: readonly string[]
   /** The nodes whose components are all down or paused. */
@@ -27,7 +27,7 @@ export interface FaultedNetwork {
 
 const chances = 1_000_000
 
-/** `tags` has the tunnel's tag for each link that delays packets, by `from>to`. */
+/** `tags` has the tunnel's tag for each result of `delayOf`, by its JSON. */
 export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, number> = new Map()): Table {
   const table = new Table()
   // A packet from the tunnel has been judged before, and so has one that is on its way to be lost.
@@ -35,60 +35,55 @@ export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, nu
     table.hook(name, type, rules.length === 0 ? [] : ['ct state untracked accept', `meta mark ${lostMark} accept`, ...rules])
   const silent = network.silent.flatMap(machine => getOwn(network.machines, machine) ?? [])
   const power = silent.length === 0 ? [] : ['saddr', 'daddr'].map(field => `ip ${field} { ${silent.join(', ')} } goto lost`)
-  const links = linkRules(table, network, (link, back, way) => blockingRules(link, back) ?? noiseRules(link, tags.get(way)))
-  const blocked = linkRules(table, network, blockingRules)
+  const map = new LinkMap(network)
+  const allRules: RulesOf = link => blockingRules(link) ?? noiseRules(link, tags, network.traffic?.dnsAddress)
+  const links = map.chain(table, allRules)
+  const blocked = map.chain(table, blockingRules)
   const policy = policyRules(table, network.firewall)
   const jump = (match: string, chain: string | undefined): string[] => (chain === undefined ? [] : [`${match} jump ${chain}`])
-  const [fromPod, toPod] = [`iifname ${podLinks} ct mark != ${ownMark}`, `oifname ${podLinks} ct mark != ${ownMark}`]
+  const isOfPod = `ct mark != ${ownMark} ct mark < ${hostNetworkMarkMin}`
+  const [arriving, toPod] = [`iif != lo ${isOfPod}`, `oifname ${podLinks} ${isOfPod}`]
   const moved = network.moved.flatMap(movedRule)
-  // A connection to a NodePort also needs the links from its client to that node, and from there to its endpoint.
-  const entry = 'ct original ip daddr'
-  const secondHop = (direction: string, ends: [string, string]): string[] =>
-    jump(`ct status dnat ct direction ${direction}`, linkRules(table, network, blockingRules, ends))
-  const [onward, back] = [secondHop('original', [entry, 'ip daddr']), secondHop('reply', ['ip saddr', entry])]
+  // A connection to a NodePort also uses the links from its client to that node, and from there to its endpoint.
+  const hops = (rulesOf: RulesOf): string[] => [
+    ...jump('ct status dnat', map.chain(table, rulesOf, 'ct original ip daddr', 'ip daddr')),
+    ...jump('ct status dnat', map.chain(table, rulesOf, 'ip saddr', 'ct original ip daddr'))
+  ]
+  const route = (match: string): string[] => [...hops(blockingRules), ...jump(match, links), ...hops(allRules)]
+  const ofHostNetwork = (match: string, sender: EndKey, receiver: EndKey): string[] =>
+    network.hasHostNetwork === true ? jump(`ct mark >= ${hostNetworkMarkMin} ${match}`, map.chain(table, allRules, sender, receiver)) : []
   hook('prerouting', 'filter hook prerouting priority mangle + 1', [
     ...power,
     ...jump(`iifname ${podLinks} ct state != { established, related }`, policy),
-    ...jump(fromPod, blocked),
+    ...jump(`iifname ${podLinks} ${isOfPod}`, blocked),
     ...stoppedRules(network)
   ])
   hook('moved', 'nat hook prerouting priority dstnat + 1', moved.length === 0 ? [] : [`jump ${table.chain('moved', moved)}`])
   hook('endpoint', 'filter hook prerouting priority dstnat + 5', jump(`ct mark ${translatedMark} ct state new`, policy))
-  hook('translated', 'filter hook prerouting priority dstnat + 10', [...power, ...onward, ...back, ...jump(fromPod, links)])
+  hook('translated', 'filter hook prerouting priority dstnat + 10', [
+    ...power,
+    ...route(arriving),
+    ...ofHostNetwork('iif != lo', 'ip saddr', 'ct mark')
+  ])
   // A pod hears of a cut from its own node.
-  const told = rejectingWays(network.links).length === 0 ? [] : rejections
-  hook('output', 'route hook output priority filter + 1', [...power, ...told, ...back, ...jump(toPod, links)])
+  const told = map.links.some(link => link.isRejecting) ? rejections : []
+  hook('output', 'route hook output priority filter + 1', [
+    ...power,
+    ...told,
+    ...route(toPod),
+    ...ofHostNetwork('ct direction original', 'ct mark', 'ip daddr'),
+    ...ofHostNetwork('ct direction reply', 'ip saddr', 'ct mark')
+  ])
   hook('postrouting', 'filter hook postrouting priority srcnat + 10', [
     ...told,
-    ...jump(`${toPod} ct status dnat`, linkRules(table, network, dropRules))
+    ...jump(`${toPod} ct status dnat`, map.chain(table, dropRules))
   ])
   if (table.hooks.length === 0) return table
   // A connection keeps its endpoint when its first packet is lost on the wire. After a plain drop, each retry would choose again.
-  table.define('lost', [`ct mark ${translatedMark} ct status & confirmed == 0 meta mark set ${lostMark} accept`, 'drop'])
+  // A `hostNetwork` pod would get an error from a plain drop, because that happens within its system call.
+  const onWire = [`ct mark ${translatedMark} ct status & confirmed == 0`, `ct mark >= ${hostNetworkMarkMin}`]
+  table.define('lost', [...onWire.map(match => `${match} meta mark set ${lostMark} accept`), 'drop'])
   return table
-}
-
-type RulesOf = (link: LinkCondition, back: LinkCondition | undefined, way: string) => readonly string[] | undefined
-
-/** The chain that looks up a packet's link. Undefined: the kernel has nothing to do to any. */
-function linkRules(
-  table: Table,
-  { machines, links }: FaultedNetwork,
-  rulesOf: RulesOf,
-  [sender, receiver] = ['ip saddr', 'ip daddr']
-): string | undefined {
-  const bySource = new Map<string, string[]>()
-  for (const [way, link] of links) {
-    const [from = '', to = ''] = way.split('>')
-    const [source, destination] = [getOwn(machines, from), getOwn(machines, to)]
-    const rules = rulesOf(link, links.get(`${to}>${from}`), way) ?? []
-    if (source === undefined || destination === undefined || rules.length === 0) continue
-    const ways = bySource.get(source) ?? []
-    ways.push(`${destination} : goto ${table.chain('link', rules)}`)
-    bySource.set(source, ways)
-  }
-  const sources = [...bySource].map(([source, ways]) => `${source} : goto ${table.chain('from', lookUp(receiver, ways))}`)
-  return sources.length === 0 ? undefined : table.chain('links', lookUp(sender, sources))
 }
 
 const cutRules = [
@@ -99,19 +94,22 @@ const cutRules = [
 
 const rejections = ['icmp type destination-unreachable icmp code host-unreachable accept', 'ct status dnat tcp flags rst accept']
 
-export const rejectingWays = (links: FaultedNetwork['links']): string[] =>
-  [...links.keys()].filter(way => isRejecting(links.get(way), links.get(way.split('>').reverse().join('>'))))
+const dropRules: RulesOf = ({ condition: { cut, loss = 0 } }) => (cut === true || loss >= 1 ? ['goto lost'] : undefined)
 
-const dropRules = ({ cut, loss = 0 }: LinkCondition): readonly string[] | undefined =>
-  cut === true || loss >= 1 ? ['goto lost'] : undefined
+const blockingRules: RulesOf = link => (link.isRejecting ? cutRules : dropRules(link))
 
-const blockingRules = (link: LinkCondition, back: LinkCondition | undefined): readonly string[] | undefined =>
-  isRejecting(link, back) ? cutRules : dropRules(link)
-
-const noiseRules = ({ loss = 0 }: LinkCondition, tag: number | undefined): string[] => [
-  ...(loss > 0 ? [`numgen random mod ${chances} < ${Math.ceil(loss * (chances - 1))} goto lost`] : []),
-  ...(tag === undefined ? [] : [`meta mark set ${tunnelMark + tag}`])
-]
+/** The rules end with `accept`, so that a fault that hits several hops of a route counts once. */
+function noiseRules({ to, condition }: FaultedLink, tags: ReadonlyMap<string, number>, dnsAddress: string | undefined): string[] {
+  const { loss = 0 } = condition
+  const tag = tags.get(JSON.stringify(delayOf(condition)))
+  // The first packet to the outside must take its usual way, where its connection is admitted and masqueraded.
+  const delayed = to.kind === 'outside' ? ['ct status confirmed ', ...(dnsAddress === undefined ? [] : [`ip daddr ${dnsAddress} `])] : ['']
+  return [
+    ...(loss > 0 ? [`numgen random mod ${chances} < ${Math.ceil(loss * (chances - 1))} goto lost`] : []),
+    ...(tag === undefined ? [] : delayed.map(match => `${match}meta mark set ${tunnelMark + tag}`)),
+    'accept'
+  ]
+}
 
 /** The part of a condition that needs the tunnel, if there is one. */
 export function delayOf({ delayMs = 0, jitterMs = 0, duplicate = 0, reorder = 0 }: LinkCondition): LinkCondition | undefined {

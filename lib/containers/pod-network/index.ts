@@ -1,8 +1,10 @@
 // pod-network: the network of real pods, as texts for `ip` and `nft`, and their host ports.
 
 export { type ClientSocketsProtocol, clientSocketsPort } from './client-sockets.js'
-export { delayOf, type FaultedNetwork, faultRules, rejectingWays } from './fault-rules.js'
+export { delayOf, type FaultedNetwork, faultRules } from './fault-rules.js'
+export { hostNetworkRules, type SocketCgroup } from './host-network.js'
 export { HostPorts } from './host-ports.js'
+export { type FaultedLink, LinkMap } from './link-map.js'
 export { batchesOf, transactionsOf } from './nft.js'
 export { clusterRoutes, clusterRules, clusterSysctls, type NetworkRanges, type PodLink, podLink, podRoutes, podUnlink } from './routes.js'
 export {

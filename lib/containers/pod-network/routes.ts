@@ -19,6 +19,8 @@ export interface NetworkRanges {
 }
 
 export const podLinks = '"pod*"'
+/** The device of tunnel.ts. Its name begins like that of a pod's link, so packets are forwarded to it and from it. */
+export const tunnelLink = 'podtunnel'
 /** Marks connections that the cluster's own process opened, and their replies. */
 export const ownMark = 1
 const podTable = 20
@@ -47,6 +49,7 @@ export const clusterRoutes = ({ routed }: NetworkRanges): string =>
   lines(
     // Who dials without an address of its own comes from 127.0.0.1, as it does on loopback.
     ...routed.map(range => `route add local ${range} dev lo src 127.0.0.1`),
+    `link set lo mtu ${mtuBytes}`, // Packets between `hostNetwork` pods must fit into the tunnel too.
     `route add default dev lo table ${lostTable}`,
     `rule add pref 6 fwmark ${lostMark} lookup ${lostTable}`,
     `rule add pref 10 fwmark ${ownMark} lookup local`,
@@ -67,6 +70,7 @@ export function clusterRules({ routed, loopback, uplink }: NetworkRanges): strin
   chain input {
     type filter hook input priority filter
     iif lo accept
+    iifname ${tunnelLink} accept
     ct state established,related accept
     iifname != ${podLinks} drop
     ct status dnat accept

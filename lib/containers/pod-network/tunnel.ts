@@ -8,10 +8,8 @@
 
 import type { SocketAddress } from '../../io/sockets/index.js'
 import { parseIp } from '../../runtime/std/index.js'
-import { linkOptions } from './routes.js'
+import { linkOptions, tunnelLink } from './routes.js'
 
-/** Its name begins like that of a pod's link, so packets are forwarded to it and from it. */
-const tunnelLink = 'podtunnel'
 export const tunnelMark = 0x10000
 /** It is a broadcast address because VXLAN short-circuits packets to any other local address. */
 export const tunnelSocket: SocketAddress = { address: '127.255.255.255', port: 11_998 }
@@ -28,7 +26,7 @@ export const tunnelSysctls = {
 export const tunnelRoutes = `link add ${tunnelLink} up ${linkOptions} gso_max_segs 1 type vxlan id 1 dstport ${tunnelDevice.port} gbp nolearning noudpcsum
 address add 127.255.255.254/32 dev ${tunnelLink}
 route add default dev ${tunnelLink} table ${tunnelTable}
-route add throw 127.0.0.0/8 table ${tunnelTable}
+route add throw ${tunnelSocket.address} table ${tunnelTable}
 rule add pref 5 fwmark ${tunnelMark}/${tunnelMark} lookup ${tunnelTable}
 `
 

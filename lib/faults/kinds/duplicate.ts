@@ -5,6 +5,6 @@ import { byChance, type ShareOptions } from './link-options.js'
 
 export const duplicate: FaultKind<'duplicate', ShareOptions> = {
   name: 'duplicate',
-  summary: 'deliver some of the messages between machines twice',
+  summary: 'deliver some of the messages of machines or pods twice',
   ...byChance('duplicate', 'duplicated')
 }

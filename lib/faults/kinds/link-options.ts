@@ -1,16 +1,17 @@
 // Options shared by the link faults, and the common code of those that hit a fraction of the messages.
 
-import { eitherShare } from '../conditions.js'
 import type { FaultBase } from '../fault.js'
 import type { FaultKind } from '../kind.js'
 import { type FaultOption, percent } from '../options.js'
+import { imposeOnLinks } from '../traffic.js'
 import { sidesOf, untilOf } from '../words.js'
+import { linkWarnings } from './link-warnings.js'
 
 export interface OneWay {
   readonly oneWay?: boolean
 }
 
-export const oneWay: FaultOption = { type: 'flag', flag: 'one-way', help: 'affect only traffic from the first machine to the other' }
+export const oneWay: FaultOption = { type: 'flag', flag: 'one-way', help: 'affect only traffic from the first target to the other' }
 
 export type ShareOptions = { readonly share: number } & OneWay
 
@@ -21,9 +22,8 @@ export function byChance(field: 'loss' | 'duplicate' | 'reorder', fate: string):
   return {
     takes: 'link',
     options: { share: { type: 'share', flag: 'share', help: `the fraction of messages that are ${fate}`, default: 0.1 }, oneWay },
-    impose({ links }, { fault, hit }) {
-      for (const way of hit.ways) links[way] = { ...links[way], [field]: eitherShare(links[way]?.[field], fault.share) }
-    },
+    warnings: linkWarnings,
+    impose: (conditions, { fault, hit }) => imposeOnLinks(conditions, hit, { [field]: fault.share }),
     done: aimed => `${which(aimed.fault, sidesOf(aimed.hit))} are ${fate} ${untilOf(aimed)}`,
     sentence: fault => `You cause ${which(fault, fault.targets)} to be ${fate}`
   }

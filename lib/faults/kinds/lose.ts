@@ -5,6 +5,6 @@ import { byChance, type ShareOptions } from './link-options.js'
 
 export const lose: FaultKind<'lose', ShareOptions> = {
   name: 'lose',
-  summary: 'drop some of the messages between machines',
+  summary: 'drop some of the messages of machines or pods',
   ...byChance('loss', 'lost')
 }

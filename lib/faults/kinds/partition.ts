@@ -1,21 +1,26 @@
-// The `partition` fault drops all traffic between machines. Nobody gets an error, so clients wait until it heals or they time out.
+// The `partition` fault drops all traffic between machines or pods. Nobody gets an error, so clients wait until it heals or they time out.
 
 import type { FaultKind } from '../kind.js'
+import { imposeOnLinks, isPodLink } from '../traffic.js'
 import { forOf, sidesOf } from '../words.js'
 import { type OneWay, oneWay } from './link-options.js'
+import { linkWarnings } from './link-warnings.js'
 
 export const partition: FaultKind<'partition', OneWay> = {
   name: 'partition',
-  summary: 'drop all traffic between machines, so that clients hang',
+  summary: 'drop all traffic of machines or pods, so that clients hang',
   takes: 'link',
   reachesForeign: true,
   options: { oneWay },
-  impose({ links }, { hit: { ways, sides } }) {
-    const isolated = new Set(sides[1].length === 0 ? sides[0] : [])
-    for (const way of ways) {
+  warnings: linkWarnings,
+  impose(conditions, { hit }) {
+    imposeOnLinks(conditions, hit, { cut: true, silent: true })
+    if (hit.sides[1].length > 0 || isPodLink(hit)) return
+    const { links } = conditions
+    const isolated = new Set(hit.sides[0])
+    for (const way of hit.ways) {
       const link = links[way]
-      const isolates = way.split('>').filter(machine => isolated.has(machine) || link?.isolates?.includes(machine))
-      links[way] = { ...link, cut: true, silent: true, ...(isolates.length > 0 && { isolates }) }
+      links[way] = { ...link, isolates: way.split('>').filter(machine => isolated.has(machine) || link?.isolates?.includes(machine)) }
     }
   },
   done({ fault, hit }) {

@@ -5,6 +5,6 @@ import { byChance, type ShareOptions } from './link-options.js'
 
 export const reorder: FaultKind<'reorder', ShareOptions> = {
   name: 'reorder',
-  summary: 'deliver some of the messages between machines out of order',
+  summary: 'deliver some of the messages of machines or pods out of order',
   ...byChance('reorder', 'reordered')
 }

@@ -1,14 +1,16 @@
-// The `slow` fault delays the traffic between machines, including that of their pods.
+// The `slow` fault delays the traffic between machines or pods.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
 import { durationMsMax } from '../options.js'
+import { imposeOnLinks } from '../traffic.js'
 import { between, forOf, sidesOf } from '../words.js'
 import { type OneWay, oneWay } from './link-options.js'
+import { linkWarnings } from './link-warnings.js'
 
 export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitterMs?: number } & OneWay> = {
   name: 'slow',
-  summary: 'slow the links between machines, for components and pods',
+  summary: 'delay the traffic of machines or pods',
   takes: 'link',
   options: {
     delayMs: { type: 'duration', flag: 'by', help: 'the delay added to each message', min: 0.001, max: durationMsMax, default: 50 },
@@ -16,16 +18,9 @@ export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitter
     oneWay
   },
   draws: { options: [{ delayMs: 5 }, { delayMs: 50 }, { delayMs: 150 }, { delayMs: 20, jitterMs: 80 }] },
-  impose({ links }, { fault: { delayMs, jitterMs }, hit }) {
-    const sum = (earlierMs: number | undefined, ms: number): number => Math.min((earlierMs ?? 0) + ms, durationMsMax)
-    for (const way of hit.ways) {
-      const link = links[way]
-      links[way] = {
-        ...link,
-        delayMs: sum(link?.delayMs, delayMs),
-        ...(jitterMs !== undefined && { jitterMs: sum(link?.jitterMs, jitterMs) })
-      }
-    }
+  warnings: linkWarnings,
+  impose(conditions, { fault: { delayMs, jitterMs }, hit }) {
+    imposeOnLinks(conditions, hit, { delayMs, ...(jitterMs !== undefined && { jitterMs }) })
   },
   done({ fault, hit }) {
     const { delayMs, jitterMs } = fault

@@ -1,15 +1,15 @@
 // Resolves the targets of a fault in a cluster. The same topology and seed always give the same result.
 
-import { machineOf } from '../../runtime/actor/index.js'
+import { allOthers, machineOf } from '../../runtime/actor/index.js'
 import { integerBelow, seededRandom } from '../../runtime/std/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
 import { type FaultKind, type Hit, noHit } from '../kind.js'
 import { namesOf } from '../words.js'
 import { linksOf, namesIn, withForeign } from './foreign.js'
 import { partsNamed } from './parts.js'
-import { podsNamed, selectionOf } from './pods.js'
-import { isGlob, type PodTerm, parseTarget } from './syntax.js'
-import type { Topology, Wanted } from './topology.js'
+import { isPodKey, keyOf, podsNamed, selectionOf } from './pods.js'
+import { isGlob, isLabelTarget, type PodTerm, parseTarget } from './syntax.js'
+import type { PodInfo, Topology, Wanted } from './topology.js'
 
 /** Every thread is told of each. */
 export const waysMax = 100_000
@@ -28,7 +28,11 @@ export function aim(kind: Taking, fault: Aiming, own: Topology): Hit {
   if (fault.targets.length === 0) return noHit
   const topology = withForeign(kind, fault, own)
   const machinesAt = (at: number): string[] => atTarget(at, () => machinesNamed(kind, fault, at, topology))
-  if (kind.takes === 'link') return linkBetween(fault, machinesAt(0), fault.targets.length > 1 ? machinesAt(1) : [], topology)
+  if (kind.takes === 'link') {
+    const sides = fault.targets.map((_, at) => atTarget(at, () => sideNamed(kind, fault, at, topology)))
+    const [ones = [], others = []] = sides.map(({ names }) => names)
+    return { ...linkBetween(fault, ones, others, topology), pods: [...new Set(sides.flatMap(({ pods }) => pods))] }
+  }
   if (kind.takes === 'machine' || kind.takes === 'node') return { ...noHit, machines: machinesAt(0) }
   return atTarget(0, () => {
     const target = parseTarget(fault.targets[0] as string)
@@ -92,16 +96,33 @@ function machinesNamed(kind: Taking, fault: Aiming, at: number, topology: Topolo
   return isPicked ? picked(fault, fit, name => name) : fit
 }
 
+/** One side of a link: machines by their names, or pod selections by their keys. */
+function sideNamed(kind: Taking, fault: Aiming, at: number, topology: Topology): { names: string[]; pods: readonly PodInfo[] } {
+  const text = fault.targets[at] as string
+  const target = parseTarget(text)
+  if (target.of === 'parts') return { names: machinesNamed(kind, fault, at, topology), pods: [] }
+  if (text.includes('>')) throw new FaultError(`${fault.action} does not support the operator > in a selector: use = or in`)
+  const { pods, selections } = at === 0 ? podsHit(kind, fault, target.pods, topology) : podsNamed(target.pods, topology, false)
+  if (pods.every(({ hostNetwork }) => hostNetwork === true))
+    throw new FaultError(`${text} has hostNetwork, and so no link of its own: name its node`)
+  if (selections.every(({ name }) => name !== undefined) && pods.every(({ hasEnded }) => hasEnded === true))
+    throw new FaultError(`${text} has terminated, and has no traffic`)
+  return { names: selections.map(keyOf), pods }
+}
+
 function linkBetween({ oneWay }: Aiming, ones: readonly string[], others: readonly string[], topology: Topology): Hit {
   const { machines } = topology
   const inside = new Set(ones)
-  const ends = others.length > 0 ? others : machines.map(({ name }) => name).filter(name => !inside.has(name))
+  const rest = ones.some(isPodKey) ? [allOthers] : machines.map(({ name }) => name).filter(name => !inside.has(name))
+  const ends = others.length > 0 ? others : rest
   const count = ones.length * ends.length * (oneWay === true ? 1 : 2)
   if (count > waysMax)
-    throw new FaultError(`this affects ${count} one-way links, and the limit is ${waysMax}: name fewer machines`, ['targets'])
+    throw new FaultError(`this affects ${count} one-way links, and the limit is ${waysMax}: name fewer targets`, ['targets'])
   const links = linksOf(topology, ones, others)
   const ways = ones.flatMap(a =>
-    ends.flatMap(b => (a === b || !links.has(a, b) ? [] : oneWay === true ? [`${a}>${b}`] : [`${a}>${b}`, `${b}>${a}`]))
+    ends.flatMap(b =>
+      (a === b && !isLabelTarget(a)) || !links.has(a, b) ? [] : oneWay === true ? [`${a}>${b}`] : [`${a}>${b}`, `${b}>${a}`]
+    )
   )
   if (ways.length > 0) return { ...noHit, ways: [...new Set(ways)], sides: [ones, links.others] }
   const why =

@@ -6,7 +6,7 @@ import { FaultError } from '../fault.js'
 import type { PodSelection } from '../kind.js'
 import { podRefusal } from './foreign.js'
 import { nearestInWords } from './nearest.js'
-import { isGlob, type PodTerm } from './syntax.js'
+import { isGlob, type PodTerm, parseTarget } from './syntax.js'
 import type { PodInfo, Topology } from './topology.js'
 
 export interface PodsNamed {
@@ -29,7 +29,9 @@ export function podsNamed(terms: readonly PodTerm[], { pods, podsProblem }: Topo
   return { pods: [...new Set(found.flatMap(({ its }) => its))], selections: [...selections.values()] }
 }
 
-export const isMeant = (term: PodTerm, { namespace, name, labels }: PodInfo): boolean =>
+export type LabelledPod = Pick<PodInfo, 'namespace' | 'name' | 'labels'>
+
+export const isMeant = (term: PodTerm, { namespace, name, labels }: LabelledPod): boolean =>
   term.namespace === namespace && ('name' in term ? matchesGlob(term.name, name) : matchesLabels(term.parsed, labels))
 
 export const selectionOf = (term: PodTerm): PodSelection =>
@@ -37,6 +39,14 @@ export const selectionOf = (term: PodTerm): PodSelection =>
 
 /** As a target says it. */
 export const keyOf = ({ namespace, name, selector }: PodSelection): string => `pod/${namespace}/${name ?? selector}`
+
+export const isPodKey = (name: string): boolean => name.startsWith('pod/')
+
+/** Returns a function that lists those of the names that are keys of selections which match a pod. */
+export function selectionMatcher(names: readonly string[]): (pod: LabelledPod) => string[] {
+  const selections = names.filter(isPodKey).map(key => ({ key, target: parseTarget(key) }))
+  return pod => selections.flatMap(({ key, target }) => (target.of === 'pods' && target.pods.some(term => isMeant(term, pod)) ? [key] : []))
+}
 
 function unknown(term: PodTerm, pods: readonly PodInfo[]): FaultError {
   const written = (namespace: string, rest: string): string => `pod/${namespace === 'default' ? '' : `${namespace}/`}${rest}`

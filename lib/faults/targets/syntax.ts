@@ -21,7 +21,7 @@ const namespacePrefix = /^([a-z0-9][-a-z0-9]*)\/(.*)$/s
 /** Throws a FaultError. */
 export function parseTarget(text: string): Target {
   if (text.length > targetLengthMax) throw new FaultError(`a target has at most ${targetLengthMax} characters`)
-  if (podPrefix.test(text) && /[=!(]/.test(text)) return { of: 'pods', pods: [labelTerm(text)] }
+  if (isLabelTarget(text)) return { of: 'pods', pods: [labelTerm(text)] }
   const names = text.split(',')
   if (!names.every(name => /^[!-~]+$/.test(name) && !name.endsWith('/')))
     throw new FaultError(
@@ -45,5 +45,7 @@ function labelTerm(text: string): PodTerm {
   if (!read.ok) throw new FaultError(`${JSON.stringify(selector)} is not a valid label selector: ${read.fault}`)
   return { namespace, selector, parsed: read.selector }
 }
+
+export const isLabelTarget = (text: string): boolean => podPrefix.test(text) && /[=!(]/.test(text)
 
 export const isGlob = (name: string): boolean => /[*?]/.test(name)

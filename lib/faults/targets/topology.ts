@@ -13,6 +13,14 @@ export interface Topology {
   readonly podsProblem?: string
   /** Nodes whose kubelet runs outside this process. Present only if there are any, and zones or their names were requested. */
   readonly foreign?: readonly ForeignNode[]
+  readonly bypasses?: readonly LinkBypass[]
+}
+
+/** Traffic that a pod or node is known to send, and that link faults cannot reach. */
+interface LinkBypass {
+  readonly node: string
+  readonly pod?: Pick<PodInfo, 'namespace' | 'name' | 'labels'> | undefined
+  readonly traffic: string
 }
 
 export const runtimeNames = ['stand-in', 'module', 'program', 'runc', 'simulated'] as const
@@ -70,6 +78,7 @@ export interface PodInfo {
   readonly hasEnded?: true
   /** Its node runs outside this process. */
   readonly isForeign?: true
+  readonly hostNetwork?: true
 }
 
 export interface ContainerInfo {
@@ -86,7 +95,12 @@ type Statuses = readonly { readonly name: string; readonly state?: { readonly ru
 
 interface Pod {
   readonly metadata: Pick<PodInfo, 'namespace' | 'name' | 'uid'> & Partial<Pick<PodInfo, 'labels'>>
-  readonly spec: { readonly nodeName?: string; readonly containers: readonly Container[]; readonly initContainers?: readonly Container[] }
+  readonly spec: {
+    readonly nodeName?: string
+    readonly hostNetwork?: boolean
+    readonly containers: readonly Container[]
+    readonly initContainers?: readonly Container[]
+  }
   readonly status?: { readonly phase?: string; readonly containerStatuses?: Statuses; readonly initContainerStatuses?: Statuses }
 }
 
@@ -102,5 +116,14 @@ export function podInfoOf(pod: unknown): PodInfo {
     isRunning: statuses.some(({ name, state }) => name === container.name && state?.running !== undefined)
   }))
   const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed'
-  return { namespace, name, uid, node: spec.nodeName ?? '', labels, containers, ...(hasEnded && { hasEnded }) }
+  return {
+    namespace,
+    name,
+    uid,
+    node: spec.nodeName ?? '',
+    labels,
+    containers,
+    ...(hasEnded && { hasEnded }),
+    ...(spec.hostNetwork === true && { hostNetwork: true })
+  }
 }

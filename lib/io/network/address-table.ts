@@ -55,6 +55,8 @@ const usesMax = 2047
 
 /** The one loopback address that every system has. */
 export const loopback = '127.0.0.1'
+/** An alias of `loopback` that tells a client inside the cluster from the host (host-clients.ts). */
+export const insideClient = '127.0.0.254'
 
 export class AddressTable {
   readonly handshakes: Handshakes
@@ -261,6 +263,7 @@ export class AddressTable {
 
   /** The address by which the cluster knows this address's owner. Usually it is the same address. */
   nameOf(address: string): string {
+    if (address === insideClient) return loopback
     const twin = this.twinOf(address)
     const ip = Atomics.load(this.#words, namedAt) === 0 ? undefined : parseIp(twin)
     if (ip === undefined || !isFour(ip)) return twin

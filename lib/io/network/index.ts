@@ -25,19 +25,20 @@ export {
   connectTimeoutMs,
   faultOf,
   firewallName,
+  hostNetworkName,
   isCut,
   movedName,
   Network,
   natName,
   noFinalStatus,
-  placeServers,
   refusalOf,
   setFirewall,
   socketError,
   type Way
 } from './network.js'
 export { connectionOf, type Served, serveOnHost } from './on-host.js'
-export { afterPartition, outside, outsideRoutes, partitionOf, synTimeoutMs } from './partitions.js'
+export { afterPartition, synTimeoutMs } from './partitions.js'
 export { type ClaimedPort, claimProgramPort, holdDatagrams, isPortFree } from './port-claims.js'
+export { assignmentName, bypassName, placeServers, trafficName } from './routes.js'
 export { signedPeer } from './signature-chain.js'
 export { distrustOf, trusting } from './trust.js'

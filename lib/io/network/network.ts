@@ -7,7 +7,7 @@
 import * as net from 'node:net'
 import { isRejecting, Refusal } from '../../runtime/actor/index.js'
 import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
-import { linksOf, noFaults, type PortServices } from '../../runtime/threads/index.js'
+import type { PortServices } from '../../runtime/threads/index.js'
 import {
   clusterPodRange,
   contains,
@@ -19,13 +19,14 @@ import {
   type SocketAddress,
   type Transport
 } from '../sockets/index.js'
-import { AddressTable, isLoopback, loopback } from './address-table.js'
+import { AddressTable, insideClient, isLoopback, loopback } from './address-table.js'
 import { wayToHost } from './allowed-ports.js'
 import { carryAccepted, carryConnection, passesNothing, type Route } from './faulty-traffic.js'
-import { foreignAt } from './foreign-machines.js'
 import { isClaimed, isHostAddress, isLocalhost } from './host-addresses.js'
+import { carryHostClient, isLoopbackPod, watchHostClients } from './host-clients.js'
 import { connectToHost, hasOwnNetwork } from './host-relay.js'
-import { afterPartition, outside, outsideRoutes, synTimeoutMs } from './partitions.js'
+import { afterDelay, afterPartition, synTimeoutMs } from './partitions.js'
+import { Routes } from './routes.js'
 import { isTakenEverywhere } from './wildcard.js'
 
 /** Timeout for a dial. Waiting longer is pointless on loopback, except for a partition. */
@@ -47,10 +48,13 @@ export type Carry = (socket: net.Socket) => number
 export class Network {
   readonly services: PortServices
   readonly addresses: AddressTable
+  readonly routes: Routes
 
   constructor(services: PortServices) {
     this.services = services
     this.addresses = new AddressTable(services.portMemory)
+    this.routes = new Routes(services, this.addresses)
+    watchHostClients(this)
   }
 
   get firewall(): Firewall {
@@ -73,7 +77,7 @@ export class Network {
     if (to === undefined) return 'unknown'
     // A real node writes the status of its pods, and could name the page as one of them.
     if (!allowsHost && to.address === loopback && from !== undefined && this.addresses.isGuest(from)) return 'refused'
-    const route = this.routeTo(to, from, machine)
+    const route = this.routeTo({ ...asked, ...to }, from, machine)
     if (isCut(route)) return 'cut'
     // A handshake needs both directions, and nobody tells the dialler that one of them is gone.
     if (transport === 'TCP' && route !== undefined && (passesNothing(route.out) || passesNothing(route.back))) return 'dropped'
@@ -93,7 +97,8 @@ export class Network {
     if (isOfHost && transport === 'TCP' && hasOwnNetwork()) return { host, port, isRelayed: true }
     if (addresses.hasGuests && !addresses.isRouted && from !== undefined && !isOfCluster && !isLoopback(host))
       return this.#wayOut(host, port, from, allowsHost)
-    const localAddress = net.isIPv6(host) ? undefined : this.localAddress(from, host)
+    const unnamed = transport === 'TCP' && this.routes.hasFaults && isLoopbackPod(addresses, host) ? insideClient : undefined
+    const localAddress = net.isIPv6(host) ? undefined : (this.localAddress(from, host) ?? unnamed)
     return { host, port, ...(localAddress !== undefined && { localAddress }) }
   }
 
@@ -165,21 +170,9 @@ export class Network {
     return address === undefined ? undefined : this.addresses.machineOf(address)
   }
 
-  /** The faults between a dialler and that destination. Undefined: there is none, or one of them is on no machine of the cluster. */
-  routeTo({ address, port }: SocketAddress, from: string | undefined, machine?: string): Route | undefined {
-    const { faults, published } = this.services
-    if (faults === noFaults) return undefined
-    const servers = published.get(serversName) as Readonly<Record<string, string>> | undefined
-    const here = this.machineOf(from) ?? machine
-    const there = this.machineOf(address) ?? servers?.[joinHostPort(this.addresses.twinOf(address), port)]
-    if (here === outside) return outsideRoutes(faults).get(there ?? '')
-    return this.#between(here, there ?? foreignAt(this.services, address))
-  }
-
-  #between(here: string | undefined, there: string | undefined): Route | undefined {
-    const links = linksOf(this.services.faults)
-    const [out, back] = [links.get(`${here}>${there}`), links.get(`${there}>${here}`)]
-    return out === undefined && back === undefined ? undefined : { out: out ?? {}, back: back ?? {} }
+  /** The faults between a client and that destination, if there are any. */
+  routeTo(to: Destination, from: string | undefined, machine?: string): Route | undefined {
+    return this.routes.to(to, from, machine)
   }
 
   /**
@@ -210,11 +203,9 @@ export class Network {
 
   /** To be called by a server of `machine` for each connection. That of a foreign machine then feels the faults of their link. */
   accept(socket: net.Socket, commonName: string | undefined, machine: string): void {
-    const { services } = this
-    const { address: remoteAddress } = this.clientOf(socket)
-    const routeNow = (): Route | undefined =>
-      services.faults === noFaults ? undefined : this.#between(machine, foreignAt(services, remoteAddress, commonName))
-    carryAccepted(socket, routeNow, services)
+    const { address } = this.clientOf(socket)
+    carryAccepted(socket, () => this.routes.toForeign(machine, address, commonName), this.services)
+    carryHostClient(this, socket)
   }
 
   /** Opens a connection from `from`, through the table; `machine` is where the dialler is if its address does not say. */
@@ -238,15 +229,15 @@ export class Network {
     socket.on('error', finish)
     const cancel = this.approach(to, from, machine, (way, carry) => {
       if (!open || socket.destroyed) return
+      const handshakeMs = typeof way === 'string' ? 0 : Math.min(carry(socket), synTimeoutMs)
       // A proxy may be waiting for a partition, and has timeouts of its own.
-      if (typeof way === 'string' || !this.addresses.isProxy(to.address, to.port)) timeOutIn(connectTimeoutMs)
+      if (typeof way === 'string' || !this.addresses.isProxy(to.address, to.port)) timeOutIn(connectTimeoutMs + handshakeMs)
       if (way === 'dropped') return
       if (typeof way === 'string') return void setImmediate(() => finish(faultOf(way, to)))
-      const handshakeMs = carry(socket)
       const connected = (): void => {
         if (isSelfConnected(socket)) finish(faultOf('refused', to))
         else if (handshakeMs === 0) finish()
-        else setTimeout(finish, Math.min(handshakeMs, connectTimeoutMs))
+        else afterDelay(this.services, socket, () => this.routeTo(to, from, machine), handshakeMs, finish)
       }
       if (way.isRelayed === true) connectToHost(socket, way, connected)
       else socket.connect({ ...way, noDelay: true, located: true } as net.TcpNetConnectOpts, connected)
@@ -263,17 +254,13 @@ const isSelfConnected = (socket: net.Socket): boolean =>
 /** Both ways: then whoever dials is told at once. */
 export const isCut = (route: Route | undefined): boolean => isRejecting(route?.out, route?.back)
 
-const serversName = 'servers'
-
-/** Says on which machine the servers are whose address does not say it, by `address:port`: the apiservers listen as programs of the host do. */
-export const placeServers = (directory: PortServices['directory'], machines: Readonly<Record<string, string>>): Promise<void> =>
-  directory.publish(serversName, machines)
-
 export const firewallName = 'firewall'
 /** Published with an owner's address after it: its listeners that real pods would not find, for the kernel to lead them there. */
 export const movedName = 'moved '
 /** A `NatUpdate` that is published under this name goes to the kernel, not to the threads. */
 export const natName = 'nat'
+/** A node publishes its cgroup to the kernel under this name, before it starts a real `hostNetwork` pod. */
+export const hostNetworkName = 'host network'
 
 /** From now on all who dial keep to it, in every thread. One that isolates nobody is not kept, so that dialling then costs nothing. */
 export const setFirewall = (directory: PortServices['directory'], firewall: Firewall): Promise<void> =>

@@ -10,6 +10,7 @@ import type { PortKind } from '../../runtime/actor/index.js'
 import type { Firewall } from './firewall.js'
 import type { HeaderFields, SentHeaders } from './header-fields.js'
 import type { NatUpdate } from './nat.js'
+import type { AddressAssignment } from './pod-traffic.js'
 
 export const socketsPort: PortKind<SocketsProtocol> = { name: 'sockets' }
 
@@ -29,6 +30,8 @@ export interface Destination extends SocketAddress {
   readonly allowsHost?: true
   /** It is a server of the cluster itself: where that has a network namespace, it is in there. */
   readonly isOwn?: true
+  /** Set by a proxy: who connected to it, and where. The links to and from a NodePort's node are part of the route. */
+  readonly via?: { readonly client: string; readonly listener: SocketAddress }
 }
 
 export interface Listener extends SocketAddress {
@@ -85,6 +88,8 @@ export interface SocketsProtocol {
   moved(entry: { readonly from: Listener; readonly to: number | 'refused' | null }): void
   /** Notes that these addresses are the cluster's, and on which machine: cuts between machines act on them, and what nobody serves is refused. */
   place(place: RangePlace): void
+  /** Records which pod has an address. It responds once the link faults that match the pod apply to the address. */
+  assign(assignment: AddressAssignment): void
   /** From now on, all who dial in this cluster keep to this firewall. */
   fence(firewall: Firewall): void
   /** Writes a node's rules to the kernel, where they outlive the owner. Only clusters with real pods have such rules. */

@@ -100,6 +100,7 @@ export class SimulatedSockets {
           else this.#moved.set(nameOf(from), to)
         },
         place: () => undefined, // The world knows where everything is.
+        assign: () => undefined, // Simulated pods have no traffic.
         awaitBackends: () => refuse('not supported', 'a simulated network has no host to refuse'),
         translate: () => refuse('not supported', 'a simulated network has no kernel'),
         fence: () => refuse('not supported', 'nobody is kept out of a simulated network'),

@@ -48,6 +48,7 @@ export { type ClockCondition, type ClockSettings, clockSettingsOf } from './mach
 export { attempt, portOf } from './port.js'
 export type { ActorMetrics, Counters, Occasion, PortFactory, Shell, Tracer } from './shell.js'
 export { afterDeath, type Deaths, noDeaths, type RestartPolicy, restartPolicyDefault } from './supervision.js'
+export { addConditions, allOthers, conditionBetween, type LinkEnd, outside, type TrafficRule, worstCondition } from './traffic-rules.js'
 export {
   type DiskCondition,
   decayed,

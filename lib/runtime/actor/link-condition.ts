@@ -9,7 +9,7 @@ export interface LinkCondition {
   readonly cut?: true
   /** With `cut`: a client that connects gets no error, and waits. Messages between actors are lost either way. */
   readonly silent?: true
-  /** Those of the link's two machines for which this direction is also closed to clients outside the cluster. */
+  /** Those of the link's two machines that are partitioned from all others. `kabuki status` reports them. */
   readonly isolates?: readonly string[]
   readonly delayMs?: number
   /** Each message is delayed by up to this much more. Jitter alone does not reorder messages. */

@@ -250,8 +250,8 @@ export class Runtime implements Directory {
   }
 
   async setFaults(faults: NetworkFaults): Promise<void> {
+    if (faults !== this.faults) this.archive?.network(faults)
     this.faults = faults
-    this.archive?.network(faults)
     await this.#everyThread(handle => handle.remote.setFaults(faults))
   }
 

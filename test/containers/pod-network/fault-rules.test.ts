@@ -49,9 +49,26 @@ const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
     'loss',
     links({ 'a>b': { loss: 0.2 } }),
     [
-      'link_0: numgen random mod 1000000 < 200000 goto lost',
+      'link_0: numgen random mod 1000000 < 200000 goto lost; accept',
       'from_1: ip daddr vmap { 10.244.2.0/24 : goto link_0 }',
-      'links_2: ip saddr vmap { 10.244.1.0/24 : goto from_1 }'
+      'links_2: ip saddr vmap { 10.244.1.0/24 : goto from_1 }',
+      'links_3: ct original ip daddr vmap { 10.244.1.0/24 : goto from_1 }',
+      'from_4: ct original ip daddr vmap { 10.244.2.0/24 : goto link_0 }',
+      'links_5: ip saddr vmap { 10.244.1.0/24 : goto from_4 }'
+    ]
+  ],
+  [
+    'a pod that sends nothing, except to proxies, which decide for themselves',
+    {
+      proxied: ['10.96.0.0/16'],
+      traffic: { rules: [{ ways: { 'pod>*': true }, targets: ['pod'], condition: { cut: true } }], pods: { [client]: ['pod'] } }
+    },
+    [
+      'link_0: goto lost',
+      'from_1: ip daddr vmap { 10.244.1.2 : return }; ip daddr 10.96.0.0/16 return; goto link_0',
+      'links_2: ip saddr vmap { 10.244.1.2 : goto from_1 }',
+      'from_3: ct original ip daddr vmap { 10.244.1.0/24 : goto link_0, 10.244.2.0/24 : goto link_0, 10.244.0.10 : goto link_0 }',
+      'links_4: ip saddr vmap { 10.244.1.2 : goto from_3 }'
     ]
   ],
   [

@@ -114,6 +114,7 @@ function socketsActor({ servers, moved, pages }: Loopback, privilegedMax: number
     moved: (_ctx: unknown, _state: unknown, { from }: { from: { address: string; port: number } }) =>
       void moved.delete(`${from.address}:${from.port}`),
     place: () => undefined,
+    assign: () => undefined,
     dial: (_ctx: unknown, _state: unknown, { address, port }: { address: string; port: number }) =>
       find(address, port) === undefined ? refuse('ECONNREFUSED', 'connection refused') : undefined,
     *fetch(_ctx: unknown, _state: unknown, request: FetchRequest): Flow<unknown> {

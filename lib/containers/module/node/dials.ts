@@ -4,7 +4,7 @@
 
 import * as net from 'node:net'
 import { isIP } from 'node:net'
-import { connectTimeoutMs, faultOf, type Network } from '../../../io/network/index.js'
+import { afterPartition, carryConnection, connectTimeoutMs, faultOf, isCut, type Network } from '../../../io/network/index.js'
 import type { SocketAddress } from '../../../io/sockets/index.js'
 import type { Find } from './names.js'
 
@@ -36,25 +36,39 @@ export function routeDials(network: Network, podIp: string, find: Find): void {
     const name = nameOf(options)
     if (name !== undefined) {
       Object.assign(this, { connecting: true }) // What is written until then waits.
+      const to = { address: name, port: Number(options?.port) }
+      const dialName = (): net.Socket => dialOutside(network, this, to, podIp, () => again({ located: true }))
       void find(name).then(
-        ([address]) => this.destroyed || again(address === undefined ? { located: true } : { host: address }),
+        ([address]) => this.destroyed || (address === undefined ? dialName() : again({ host: address })),
         error => this.destroy(error)
       )
       return this
     }
     const to = destinationOf(options)
-    if (to === undefined || !network.isOurs('TCP', to)) return original.apply(this, args)
+    if (to === undefined) return original.apply(this, args)
     Object.assign(this, { connecting: true })
+    if (!network.isOurs('TCP', to)) return dialOutside(network, this, to, podIp, () => original.apply(this, args))
     // A module is trusted code: nothing could keep it in.
     const cancel = network.approach({ ...to, allowsHost: true }, podIp, undefined, (way, carry) => {
       if (typeof way === 'string') return void setTimeout(() => this.destroy(faultOf(way, to)), way === 'dropped' ? connectTimeoutMs : 0)
-      if (way.isRelayed === true) return void again({ located: true }) // An allowed port of the host has a listener in this namespace.
       carry(this)
+      if (way.isRelayed === true) return void again({ located: true }) // An allowed port of the host has a listener in this namespace.
       const local = options?.localAddress ?? way.localAddress
       again({ ...way, ...(local !== undefined && { localAddress: local }), located: true })
     })
     return this.once('close', cancel)
   }
+}
+
+/** Connects as the module asked, but over the pod's link to the outside. */
+function dialOutside(network: Network, socket: net.Socket, to: SocketAddress, podIp: string, connect: () => unknown): net.Socket {
+  const routeNow = () => network.routeTo(to, podIp)
+  const cancel = afterPartition(network.services, routeNow, isHealed => {
+    if (!isHealed || isCut(routeNow())) return void setImmediate(() => socket.destroy(faultOf(isHealed ? 'cut' : 'dropped', to)))
+    carryConnection(socket, routeNow, network.services)
+    connect()
+  })
+  return socket.once('close', cancel)
 }
 
 /** Undefined: it is none, or somebody else is to look it up. */

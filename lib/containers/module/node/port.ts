@@ -9,6 +9,7 @@ import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
 import { type AnyActor, type Context, type Later, type PortFactory, type Ref, type Refusal, refuse } from '../../../runtime/actor/index.js'
 import { type PortServices, scratchIn } from '../../../runtime/threads/index.js'
 import type { ModuleOwner, ModuleProtocol, ModuleRun } from '../index.js'
+import { reportBypasses } from './bypasses.js'
 import { routeDials } from './dials.js'
 import { ModuleFiles } from './files.js'
 import { ModuleListens } from './listens.js'
@@ -122,6 +123,7 @@ class RunningModule {
     const find = findIn(this.#network, readResolvConf(resolvConf), pod.ip)
     routeDials(this.#network, pod.ip, find)
     routeLookups(find)
+    reportBypasses(this.#network, pod.ip)
     Object.assign(process.env, env)
     const toLog = (stream: 'stdout' | 'stderr'): Writable =>
       new Writable({ decodeStrings: false, write: (text, _, done) => done(void this.#tell('wrote', { stream, text })) })

@@ -4,14 +4,32 @@
 
 import { contains, noFirewall } from '../../../io/sockets/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import { delayOf, type FaultedNetwork, faultRules, keepaliveFrame, rejectingWays, transactionsOf } from '../index.js'
+import {
+  delayOf,
+  type FaultedLink,
+  type FaultedNetwork,
+  faultRules,
+  hostNetworkRules,
+  keepaliveFrame,
+  LinkMap,
+  type SocketCgroup,
+  transactionsOf
+} from '../index.js'
 import { batched } from './batched.js'
 import { loadRules } from './cluster-network.js'
 import { KernelServices } from './kernel-services.js'
 import { podConnections } from './pod-connections.js'
 import { Tunnel } from './tunnel.js'
 
+export interface HostNetworkNode {
+  readonly machine: string
+  /** Undefined if the system delegates no cgroup of version 2. */
+  readonly cgroup: SocketCgroup | undefined
+}
+
 export class KernelRules {
+  /** The nodes that have run `hostNetwork` pods whose connections the kernel cannot identify. */
+  readonly unmarkedNodes = new Set<string>()
   readonly services: KernelServices
   readonly #load = batched(() => this.#write())
   #wanted: FaultedNetwork = { machines: {}, links: new Map(), silent: [], stopped: {}, firewall: noFirewall, moved: [] }
@@ -30,6 +48,15 @@ export class KernelRules {
     await Promise.all([this.#load(), change.moved && this.services.setMoved(change.moved)])
   }
 
+  /** Makes link faults reach the connections that the node's `hostNetwork` pods open from now on, if this system can. */
+  async addHostNetwork({ machine, cgroup }: HostNetworkNode): Promise<void> {
+    const range = getOwn(this.#wanted.machines, machine)
+    const loaded = cgroup && range && (await loadRules(hostNetworkRules(range, cgroup)).catch(() => undefined))
+    if (loaded === undefined) return void this.unmarkedNodes.add(machine)
+    this.unmarkedNodes.delete(machine)
+    await this.set({ hasHostNetwork: true })
+  }
+
   /** Opens the tunnel at its first use. Rejects if this kernel cannot delay packets. */
   openTunnel(): Promise<Tunnel> {
     this.#tunnel ??= Tunnel.open().catch(error => {
@@ -42,9 +69,10 @@ export class KernelRules {
   async #write(): Promise<void> {
     const wanted = this.#wanted
     const tags = new Map<string, number>()
-    for (const [way, link] of wanted.links) {
-      const delay = delayOf(link)
-      if (delay !== undefined) tags.set(way, (await this.openTunnel()).tagFor(delay))
+    const { links } = new LinkMap(wanted)
+    for (const { condition } of links) {
+      const delay = delayOf(condition)
+      if (delay !== undefined) tags.set(JSON.stringify(delay), (await this.openTunnel()).tagFor(delay))
     }
     const table = faultRules(wanted, tags)
     const text = [...table.parts, ...table.hooks].join('\n')
@@ -55,15 +83,15 @@ export class KernelRules {
     this.#loaded = text
     const tunnel = await this.#tunnel?.catch(() => undefined)
     tunnel?.retain(new Set(tags.values()))
-    await this.#wakeCutConnections(wanted)
+    await this.#wakeCutConnections(links)
   }
 
   /** A cut resets a connection through a Service at its next packet. So idle connections are prompted to send one, if there is a tunnel. */
-  async #wakeCutConnections({ links, machines }: FaultedNetwork): Promise<void> {
+  async #wakeCutConnections(links: readonly FaultedLink[]): Promise<void> {
     const before = this.#cutWays
-    this.#cutWays = new Set(rejectingWays(links))
-    const senders = new Set([...this.#cutWays].flatMap(way => (before.has(way) ? [] : way.split('>', 1))))
-    const ranges = [...senders].flatMap(machine => getOwn(machines, machine) ?? [])
+    const cuts = new Map(links.filter(link => link.isRejecting).map(({ from, to }) => [`${from.end}>${to.end}`, from.ranges]))
+    this.#cutWays = new Set(cuts.keys())
+    const ranges = [...new Set([...cuts].flatMap(([way, senders]) => (before.has(way) ? [] : senders)))]
     if (ranges.length === 0) return
     const connections = (await podConnections()).filter(({ local }) => ranges.some(range => contains(range, local.address)))
     const tunnel = connections.length === 0 ? undefined : await this.openTunnel().catch(() => undefined)

@@ -20,9 +20,12 @@ export class PodNetwork {
   readonly #loopback: readonly string[]
   readonly #group = randomInt(1, 2 ** 31)
   readonly #links = new Map<string, PodLink>()
+  readonly #markSockets: (() => Promise<void>) | undefined
+  #marked: Promise<void> | undefined
 
   /** One for each life of a node. */
-  constructor({ portMemory }: Pick<PortServices, 'portMemory'>, node: NodeShell) {
+  constructor({ portMemory }: Pick<PortServices, 'portMemory'>, node: NodeShell, markSockets?: () => Promise<void>) {
+    this.#markSockets = markSockets
     this.#node = node
     this.#loopback = new AddressTable(portMemory).loopbackRanges()
     node.atEnd(`ip link del group ${this.#group} 2>/dev/null`)
@@ -37,6 +40,12 @@ export class PodNetwork {
       `ip -batch - <<END\n${podLink(link, pid, this.#group)}END\nexec nsenter -t ${pid} -n sh -c '${inPod}'`,
       podRoutes(link, this.#loopback)
     )
+  }
+
+  /** Prepares the node for a `hostNetwork` pod (../host-network.ts). */
+  async shareHostNetwork(): Promise<void> {
+    this.#marked ??= this.#markSockets?.()
+    await this.#marked
   }
 
   /** It may be called twice, and for a pod that was never attached. */

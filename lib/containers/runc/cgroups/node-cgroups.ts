@@ -8,6 +8,7 @@
 
 import { randomBytes } from 'node:crypto'
 import * as fs from 'node:fs'
+import * as path from 'node:path'
 import type { ContainerResources } from '../../../kubernetes/kubelet/index.js'
 import { ContainerCgroup } from './container-cgroup.js'
 import { childOf, type Delegation, delegationOf, enableControllers, isWritable } from './delegation.js'
@@ -55,6 +56,15 @@ export class NodeCgroups {
     this.#node = node
     this.#own = own
     this.freezer = new Freezer(node, own.cgroup?.version === 2 ? own.cgroup.directories[0] : undefined)
+  }
+
+  /** Returns the node's cgroup of version 2, by which nftables can match its sockets. Systems with version 1 usually mount both. */
+  socketCgroup(): { readonly path: string; readonly level: number } | undefined {
+    const root = ownHierarchies().find(({ version }) => version === 2)?.mountPoint
+    const directory = this.#own.cgroup?.directories.find(one => one.startsWith(`${root}/`))
+    if (root === undefined || directory === undefined) return undefined
+    fs.mkdirSync(directory, { recursive: true })
+    return { path: path.relative('/sys/fs/cgroup', directory), level: path.relative(root, directory).split('/').length }
   }
 
   /** `id`: a name for a directory. */

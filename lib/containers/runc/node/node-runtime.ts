@@ -3,6 +3,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { idMapping } from '../../../io/namespace/node/index.js'
+import { hostNetworkName } from '../../../io/network/index.js'
 import type { ContainerConfig, RuntimeEvent, SandboxConfig, SandboxReport } from '../../../kubernetes/kubelet/index.js'
 import type { PortServices } from '../../../runtime/threads/index.js'
 import type { ImageStore } from '../../image-store/node/index.js'
@@ -54,7 +55,10 @@ export class NodeRuntime {
       const volumes = new NodeVolumes(node, { dataDir, machine })
       const parts = { node, layers: layers.folder, images, volumes, cgroups, ids, oomScoreMin }
       const events = [...(layers.isInMemory ? [rootsInMemory] : []), ...(ids.kind === 'root' && hasKnownRaces(version) ? [oldRunc] : [])]
-      return new NodeRuntime(parts, new PodNetwork(services, node), version, events)
+      const network = new PodNetwork(services, node, () =>
+        services.directory.publish(hostNetworkName, { machine, cgroup: cgroups.socketCgroup() })
+      )
+      return new NodeRuntime(parts, network, version, events)
     } catch (error) {
       node.close()
       throw error

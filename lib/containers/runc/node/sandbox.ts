@@ -99,7 +99,8 @@ export class Sandbox {
     const flags = ['--uts', ...(hostNetwork ? [] : ['--net']), ...(hostIpc ? [] : ['--ipc'])]
     const hold = shellWords(['unshare', ...flags, 'sh', '-c', 'sleep 2147483647 >/dev/null 2>&1 & echo $!'])
     this.#holder = Number(await this.#node.script(hostIpc ? hold : `${mountShm(this.#shm)}\n${hold}`))
-    if (!hostNetwork) await this.#network.attach(pod.uid, pod.ip, this.#holder)
+    if (hostNetwork) await this.#network.shareHostNetwork()
+    else await this.#network.attach(pod.uid, pod.ip, this.#holder)
     if (sharesProcesses || hostPid) await this.#startPause()
     return this.report
   }

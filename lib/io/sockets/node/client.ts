@@ -1,6 +1,5 @@
 // What a socket does for one caller and then is over: dial, fetch, exchange. Each calls back exactly once.
 
-import * as dgram from 'node:dgram'
 import * as http from 'node:http'
 import * as https from 'node:https'
 import { isIP } from 'node:net'
@@ -21,7 +20,7 @@ import {
   type Way
 } from '../../network/index.js'
 import type { Destination, ExchangeRequest, FetchRequest, FetchResponse, SocketAddress } from '../index.js'
-import { familyOf } from './udp.js'
+import { createSocket, familyOf } from './udp.js'
 
 /** `cancel` gives the work up; nothing is called back then. */
 export type Work<T> = (done: (error: Error | undefined, value?: T) => void) => () => void
@@ -163,7 +162,7 @@ function exchangeUdp(network: Network, machine: string, request: ExchangeRequest
   return once(request.timeoutMs, 'no answer', finish => {
     const way = network.wayTo('UDP', request, request.from, machine)
     if (typeof way === 'string') return () => undefined // Lost on the way, or dropped as a firewall does.
-    const socket = dgram.createSocket(familyOf(way.host))
+    const socket = createSocket(familyOf(way.host))
     let closed = false
     const close = (): void => {
       if (closed) return

@@ -6,6 +6,7 @@
 
 import { existsSync } from 'node:fs'
 import type * as net from 'node:net'
+import { outside } from '../../../runtime/actor/index.js'
 import { formatIp, type IpRange, ipAt, joinHostPort } from '../../../runtime/std/index.js'
 import type { Network } from '../../network/index.js'
 import { type Exposure, isGateway, type Listener, realNodePorts } from '../index.js'
@@ -98,7 +99,7 @@ export class Gateway {
       if (this.#pipes.all.size >= connectionsMax || this.#pipes.of(client.address).size >= connectionsOfOneMax) return void socket.destroy()
       const pipe: Pipe = new Pipe(socket, { address, port }, client, () => this.#pipes.delete(pipe))
       this.#pipes.add(pipe)
-      pipe.connect(this.#network, [{ address, port }], client.address, undefined)
+      pipe.connect(this.#network, [{ address, port }], client.address, outside)
     })
   }
 
@@ -110,7 +111,7 @@ export class Gateway {
       const [oldest] = own.size >= sessionsOfOneMax ? own : this.#sessions.all.size >= connectionsMax ? this.#sessions.all : []
       oldest?.end()
       this.#sessions.add(session)
-      session.connect(this.#network, { address, port }, session.client.address, undefined)
+      session.connect(this.#network, { address, port }, session.client.address, outside)
       return true
     }
     return new UdpListener(socket, { address, port }, undefined, this.#hearing, begun, session => this.#sessions.delete(session))

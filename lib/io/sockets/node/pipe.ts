@@ -4,17 +4,17 @@
 // on; when one side breaks, the other is broken too, with a reset.
 
 import type * as net from 'node:net'
-import { afterPartition, carryConnection, type Network, partitionOf, resetSocket, synTimeoutMs } from '../../network/index.js'
+import { type Network, type Route, resetSocket, synTimeoutMs } from '../../network/index.js'
 import type { Destination, SocketAddress } from '../index.js'
 
 export class Pipe {
   readonly client: SocketAddress
   readonly listener: SocketAddress
   endpoint: SocketAddress | undefined
+  route = (): Route | undefined => undefined
   readonly #socket: net.Socket
   readonly #ended: (pipe: Pipe, refused: boolean) => void
   #upstream: net.Socket | undefined
-  #stopWaiting = (): void => undefined
   #over = false
 
   /** `ended` is called once, when both sides are closed. `refused`: it never reached an endpoint. */
@@ -34,23 +34,18 @@ export class Pipe {
     const [endpoint, ...others] = endpoints
     if (endpoint === undefined) return this.break()
     this.endpoint = endpoint
-    // A NodePort's node must reach the endpoint too.
-    const secondHop = () => partitionOf(network.routeTo(endpoint, this.listener.address))
-    const dial = (): net.Socket =>
-      network.connect(endpoint, network.sourceFor(from, endpoint), machine, synTimeoutMs, (error, upstream) => {
-        if (this.#over) upstream.destroy()
-        else if (error !== undefined) {
-          this.endpoint = undefined
-          this.connect(network, others, from, machine)
-        } else {
-          network.addresses.handshakes.confirm(this.#socket)
-          this.#join(upstream)
-        }
-      })
-    this.#stopWaiting = afterPartition(network.services, secondHop, isHealed => {
-      if (!isHealed || this.#over) return this.break()
-      this.#upstream = dial()
-      carryConnection(this.#upstream, secondHop, network.services)
+    const to = { ...endpoint, via: { client: this.client.address, listener: this.listener } }
+    const source = network.sourceFor(from, endpoint)
+    this.route = () => network.routeTo(to, source, machine)
+    this.#upstream = network.connect(to, source, machine, synTimeoutMs, (error, upstream) => {
+      if (this.#over) upstream.destroy()
+      else if (error !== undefined) {
+        this.endpoint = undefined
+        this.connect(network, others, from, machine)
+      } else {
+        network.addresses.handshakes.confirm(this.#socket)
+        this.#join(upstream)
+      }
     })
   }
 
@@ -71,7 +66,6 @@ export class Pipe {
   }
 
   #closed(): void {
-    if (this.#socket.closed) this.#stopWaiting()
     if (this.#over || !this.#socket.closed) return
     if (this.#upstream !== undefined && !this.#upstream.closed) {
       if (!this.#socket.readableEnded || !this.#socket.writableFinished) this.break()

@@ -3,18 +3,27 @@
 // A handler starts the work and defers its answer; what happens on a socket comes back as a message to itself.
 
 import * as net from 'node:net'
-import { type AnyActor, ask, type Context, type Flow, type Later, machineOf, type Ref, refuse } from '../../../runtime/actor/index.js'
+import {
+  type AnyActor,
+  ask,
+  type Context,
+  type Flow,
+  type Later,
+  machineOf,
+  outside,
+  type Ref,
+  refuse
+} from '../../../runtime/actor/index.js'
 import { type IpRange, joinHostPort, parseIpRange } from '../../../runtime/std/index.js'
 import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
 import {
+  assignmentName,
   bind,
   isCut,
   loopback,
   movedName,
   Network,
   natName,
-  outside,
-  outsideRoutes,
   refusalOf,
   serveOnHost,
   setFirewall
@@ -32,7 +41,6 @@ import {
   type Listener,
   type ListenOptions,
   type MovedListener,
-  type NatUpdate,
   type SocketAddress,
   type SocketsHearer,
   type SocketsMetrics,
@@ -84,7 +92,8 @@ function socketsActor(sockets: Sockets, owner: string): AnyActor {
     moved: (_, __, { from, to }) => void sockets.network.addresses.note(from.transport, from.address, from.port, to),
     place: (_, __, place) => void sockets.network.addresses.place(place),
     fence: (ctx, _, firewall) => sockets.begin(ctx, sockets.fence(firewall)),
-    translate: (ctx, _, update) => sockets.begin(ctx, sockets.translate(update)),
+    translate: (ctx, _, update) => sockets.begin(ctx, sockets.publish(natName, update)),
+    assign: (ctx, _, assignment) => sockets.begin(ctx, sockets.publish(assignmentName, assignment)),
     expose: (ctx, _, { range }) => sockets.begin(ctx, sockets.expose(range)),
     dial: (ctx, _, options) => sockets.begin(ctx, dial(sockets.network, sockets.machine, options)),
     fetch: (ctx, _, request: FetchRequest) => sockets.begin(ctx, fetchOnce(sockets.network, sockets.machine, request)),
@@ -93,7 +102,7 @@ function socketsActor(sockets: Sockets, owner: string): AnyActor {
     metrics: () => sockets.metrics(),
     worked: (ctx: Context<Notices>, _: unknown, { id, outcome }: { id: number; outcome: unknown }) => sockets.worked(ctx, id, outcome),
     *arrived(_: unknown, __: unknown, { id, ...request }: { id: number } & Parameters<SocketsOwner['connection']>[0]): Flow<void> {
-      const isolated = [...outsideRoutes(sockets.network.services.faults).keys()]
+      const { isolated } = sockets.network.routes
       const answer = yield* ask(owner as Ref<SocketsOwner>, decisionTimeoutMs, 'connection', {
         ...request,
         ...(isolated.length > 0 && { isolated })
@@ -187,8 +196,8 @@ class Sockets {
     return fromPromise(() => setFirewall(this.network.services.directory, firewall))
   }
 
-  translate(update: NatUpdate): Work<void> {
-    return fromPromise(() => this.network.services.directory.publish(natName, update))
+  publish(name: string, value: unknown): Work<void> {
+    return fromPromise(() => this.network.services.directory.publish(name, value))
   }
 
   expose(range: string): Work<Exposure> {
@@ -232,7 +241,7 @@ class Sockets {
 
   sever(from: string | null, to: string | null): number {
     const matches = (a: string, b: string): boolean => (from === null || from === a) && (to === null || to === b)
-    return this.#break((client, { address }) => matches(client, address) || matches(address, client))
+    return this.#break(({ client }, { address }) => matches(client.address, address) || matches(address, client.address))
   }
 
   metrics(): SocketsMetrics {
@@ -347,14 +356,13 @@ class Sockets {
   // Faults ------------------------------------------------------------------------------------------
 
   #breakCut(): void {
-    if (this.network.services.faults.cut.length === 0) return
-    this.#break((client, endpoint) => isCut(this.network.routeTo(endpoint, client)))
+    if (this.network.routes.hasCuts) this.#break(open => isCut(open.route()))
   }
 
-  #break(matches: (client: string, endpoint: SocketAddress) => boolean): number {
+  #break(matches: (open: Pipe | UdpSession, endpoint: SocketAddress) => boolean): number {
     let broken = 0
     for (const open of [...this.#pipes.values(), ...this.#sessions.values()]) {
-      if (open.endpoint === undefined || !matches(open.client.address, open.endpoint)) continue
+      if (open.endpoint === undefined || !matches(open, open.endpoint)) continue
       if (open instanceof Pipe) open.break()
       else open.end()
       broken++

@@ -8,6 +8,9 @@ import { carryDatagram, type Network, type Route } from '../../network/index.js'
 import type { Destination, ListenOptions, SocketAddress } from '../index.js'
 import type { Hearing } from './hearing.js'
 
+/** The original function. A module's thread replaces it later, to notice the module's own sockets. */
+export const { createSocket } = dgram
+
 export const sessionIdleMs = 30_000 // As nf_conntrack_udp_timeout.
 const waitingMax = 16 // Datagrams kept while nobody said yet where they go.
 const dnsPort = 53
@@ -21,7 +24,7 @@ export class UdpSession {
   #socket: dgram.Socket | undefined
   #waiting: Buffer[] | undefined = []
   #timer: NodeJS.Timeout
-  #route = (): Route | undefined => undefined
+  route = (): Route | undefined => undefined
   #over = false
   /** The IDs of unanswered DNS queries. Undefined: they are not tracked. */
   #queries: Set<number> | undefined
@@ -37,7 +40,7 @@ export class UdpSession {
     this.#timer.refresh()
     if (bytes.length < dnsHeaderBytes || this.#queries?.size === queriesMax) this.#queries = undefined
     this.#queries?.add(bytes.readUInt16BE(0))
-    if (this.#waiting === undefined) carryDatagram(this.#route()?.out, () => this.#over || this.#socket?.send(bytes))
+    if (this.#waiting === undefined) carryDatagram(this.route()?.out, () => this.#over || this.#socket?.send(bytes))
     else if (this.#waiting.length < waitingMax) this.#waiting.push(bytes)
   }
 
@@ -48,13 +51,14 @@ export class UdpSession {
     const way = network.wayTo('UDP', endpoint, network.sourceFor(from, endpoint), machine)
     if (typeof way === 'string') return this.end()
     this.endpoint = endpoint
-    this.#route = () => network.routeTo(endpoint, from, machine)
-    const socket = dgram.createSocket(familyOf(way.host))
+    const via = { client: network.addresses.nameOf(this.client.address), listener: this.listener.asked }
+    this.route = () => network.routeTo({ ...endpoint, via }, from, machine)
+    const socket = createSocket(familyOf(way.host))
     this.#socket = socket
     socket.on('error', () => this.end())
     socket.on('message', bytes => {
       this.#timer.refresh()
-      carryDatagram(this.#route()?.back, () => this.#over || this.#reply(bytes))
+      carryDatagram(this.route()?.back, () => this.#over || this.#reply(bytes))
     })
     socket.bind({ port: 0, ...(way.localAddress !== undefined && { address: way.localAddress }) }, () => {
       if (this.#over) return
@@ -140,7 +144,7 @@ export const familyOf = (address: string): 'udp4' | 'udp6' => (address.includes(
 
 export const openUdp = (address: string, port: number) =>
   new Promise<{ socket: dgram.Socket; port: number }>((resolve, reject) => {
-    const socket = dgram.createSocket(familyOf(address))
+    const socket = createSocket(familyOf(address))
     socket.once('error', error => {
       socket.close()
       reject(error)

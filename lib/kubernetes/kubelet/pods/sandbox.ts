@@ -3,7 +3,7 @@
 //
 // Guarantee: its address is given to no other pod until the runtime has stopped its sandbox.
 
-import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { podClaimsOf } from '../../devices/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { Rejection } from '../admission/predicates.js'
@@ -17,6 +17,7 @@ import { showsItself } from '../volumes/volumes.js'
 
 const addressRetryMs = 2_000
 export const attachLookMs = 250
+const assignMs = 30_000
 const deviceRetryMs = 5_000
 const runtimeRetryMs = 12_000 // As upstream's workers look again.
 const stopRetryMs = 2_000
@@ -40,6 +41,7 @@ export class PodSandbox {
   #handler: string | undefined // From the RuntimeClass, once that is known.
   #report: SandboxReport | undefined
   #isMade = false // The runtime may have a sandbox that is not stopped.
+  #assignedLabels: string | undefined // The labels that the network knows for its address, as JSON.
   #mountTries = 0
   #holdsDevices = false
 
@@ -115,6 +117,7 @@ export class PodSandbox {
 
   *#run(ip: string): Flow<number | undefined> {
     const { runtime, facts, recorder } = this.#host
+    yield* this.#assignAddress()
     this.#isMade = runtime.capabilities.namespaces
     const made = yield* runtime.runSandbox(sandboxConfig(this.pod, ip, facts))
     if (!made.ok) return this.#failed(made.error.detail, runtimeRetryMs)
@@ -123,6 +126,15 @@ export class PodSandbox {
       for (const one of events) recorder.event(subjectOf({ pod: this.pod }), one.type, one.reason, one.message)
     this.#report = made.value
     return undefined
+  }
+
+  /** Tells the network whose address this is, so that a link fault on the pod's name or labels hits its very first packet. */
+  *#assignAddress(): Flow<void> {
+    const { namespace = '', name = '', labels = {} } = this.pod.metadata
+    const text = JSON.stringify(labels)
+    if (this.#ip === undefined || this.pod.spec.hostNetwork === true || text === this.#assignedLabels) return
+    this.#assignedLabels = text
+    yield* ask(this.#host.sockets, assignMs, 'assign', { address: this.#ip, pod: { namespace, name, labels } })
   }
 
   *#stop(): Flow<void> {
@@ -182,6 +194,8 @@ export class PodSandbox {
 
   /** The pod's object has changed. */
   changed(): void {
+    const isRelabelled = this.#assignedLabels !== undefined && this.#assignedLabels !== JSON.stringify(this.pod.metadata.labels ?? {})
+    if (isRelabelled) this.#host.ctx.run(this.#assignAddress())
     if (this.#volumes !== undefined && showsItself(this.pod)) this.#volumes.changed()
   }
 
@@ -193,6 +207,7 @@ export class PodSandbox {
 
   /** Containers of an earlier life of the kubelet have its volumes. */
   *resume(): Flow<void> {
+    if (this.#host.runtime.capabilities.programs) this.#host.ctx.run(this.#assignAddress())
     if (this.#volumes !== undefined) yield* this.#volumes.resume()
     // A driver that has done it knows it; it may have to find the kubelet first.
     const { draDrivers } = this.#host
@@ -217,6 +232,8 @@ export class PodSandbox {
   }
 
   #releaseAddress(): void {
+    if (this.#assignedLabels !== undefined) this.#host.ctx.tell(this.#host.sockets, 'assign', { address: this.podIp })
+    this.#assignedLabels = undefined
     if (this.#ip !== undefined) this.#host.addresses.release(this.#ip, this.#owner.uid)
   }
 }

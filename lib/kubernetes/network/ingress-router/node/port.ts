@@ -15,18 +15,17 @@ import {
   encoded,
   faultOf,
   fieldsOf,
+  isCut,
   joinStreams,
   Network,
   noFinalStatus,
-  outside,
-  partitionOf,
   type Route,
   refusalOf,
   type Served,
   serveOnHost
 } from '../../../../io/network/index.js'
 import { type Destination, endToEnd, type SocketAddress } from '../../../../io/sockets/index.js'
-import { type Later, type PortFactory, portOf } from '../../../../runtime/actor/index.js'
+import { type Later, outside, type PortFactory, portOf } from '../../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../../runtime/std/index.js'
 import type { PortServices } from '../../../../runtime/threads/index.js'
 import {
@@ -204,11 +203,12 @@ class Router {
     if (!('to' in decision)) return say(response, decision)
     const { to, path } = decision
     const network = this.#network
-    // The router is on no machine, so a partition counts if it separates the client from the backend.
+    // The router is on no machine, so the faults between the client and the backend apply.
     const client = network.clientOf(request.socket).address
-    const routeNow = (): Route | undefined => partitionOf(network.routeTo(to, client, outside))
+    const routeNow = (): Route | undefined => network.routeTo(to, client, outside)
     const forward = (isHealed: boolean): void => {
       if (!isHealed) return say(response, { status: 504, text: `${faultOf('dropped', to).message}\n` })
+      if (isCut(routeNow())) return say(response, { status: 502, text: `${faultOf('cut', to).message}\n` })
       this.#forward(decision, request, response, socket)?.once('socket', onward => carryConnection(onward, routeNow, network.services))
     }
     response.once('close', afterPartition(network.services, routeNow, forward, path.options?.answerMs ?? answerMs))

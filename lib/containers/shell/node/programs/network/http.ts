@@ -82,7 +82,7 @@ async function requestOnce(process: Process, url: URL, asked: Request): Promise<
   await asked.connecting?.(url, at)
   const account = url.username === '' ? undefined : encoded(decodeURIComponent(`${url.username}:${url.password}`))
   // A busy machine can be slow to connect through the proxy, so the limit applies only if packets may be dropped.
-  const mayDrop = network.services.faults.cut.length > 0 || network.wayTo('TCP', at, at.from, machine) === 'dropped'
+  const mayDrop = network.routes.hasCuts || network.wayTo('TCP', at, at.from, machine) === 'dropped'
   const response = await perform(
     process,
     fetchOnce(network, machine, {

@@ -1,0 +1,34 @@
+// Applies traffic rules on threads. It finds the addresses of the pods that they name, and follows pods as they start, end or change labels.
+
+import { podMatcher, type Topology } from '../../faults/index.js'
+import type { PlannedArgs } from '../../plan/index.js'
+import type { TrafficRule } from '../../runtime/actor/index.js'
+import type { ClusterActors } from '../cluster-info.js'
+
+export function setTraffic({ runtime, plan }: ClusterActors, rules: readonly TrafficRule[]): Promise<void> {
+  const dns = plan.machines.flatMap(({ children }) => children).find(({ actor }) => actor === 'dns')?.args as PlannedArgs['dns'] | undefined
+  const matches = podMatcher(rules)
+  const pods = new Map<string, readonly string[]>()
+  /** Returns whether the selections of that address have changed. */
+  const update = (address: string): boolean => {
+    const pod = runtime.pods.get(address)
+    const [before, now] = [pods.get(address) ?? [], pod === undefined ? [] : matches(pod)]
+    if (now.length === 0) pods.delete(address)
+    else pods.set(address, now)
+    return before.join('\n') !== now.join('\n')
+  }
+  const publish = (): Promise<void> =>
+    runtime.setTraffic({ rules, pods: Object.fromEntries(pods), ...(dns && { dnsAddress: runtime.addresses.twinOf(dns.listen.address) }) })
+  for (const address of runtime.pods.keys()) update(address)
+  runtime.onAssigned = async address => (update(address) ? publish() : undefined)
+  return publish()
+}
+
+export function bypassesOf({ runtime }: ClusterActors): Pick<Topology, 'bypasses'> {
+  const ofPods = [...runtime.bypasses].flatMap(([address, kinds]) =>
+    [...kinds].map(traffic => ({ node: runtime.addresses.machineOf(address) ?? '', pod: runtime.pods.get(address), traffic }))
+  )
+  const traffic = 'connections that hostNetwork pods open, which needs a delegated cgroup v2 and the kernel module nft_socket'
+  const bypasses = [...ofPods, ...[...(runtime.kernel?.unmarkedNodes ?? [])].map(node => ({ node, traffic }))]
+  return bypasses.length === 0 ? {} : { bypasses }
+}

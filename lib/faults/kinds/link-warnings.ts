@@ -1,0 +1,32 @@
+// The traffic that link faults do not reach.
+
+import type { Aimed, Hit } from '../kind.js'
+import { keyOf, selectionMatcher } from '../targets/pods.js'
+import type { Topology } from '../targets/topology.js'
+import { isPodLink } from '../traffic.js'
+import { podWarnings, runtimeWarnings } from '../warnings.js'
+import { namesOf } from '../words.js'
+
+export function linkWarnings({ hit }: Aimed, topology: Topology): string[] {
+  const onHostNetwork = hit.pods.filter(({ hostNetwork }) => hostNetwork === true)
+  const ownConnections = (programs: string): string =>
+    `${programs} use the host's network: the fault hits only calls to their pods, and to Services in their variables and arguments`
+  const noTraffic = (containers: string): string => `${containers} have no traffic: only an experiment's probes see the fault`
+  return [
+    ...podWarnings(onHostNetwork, 'have hostNetwork'),
+    ...bypassWarnings(hit, topology),
+    ...runtimeWarnings(hit, topology, ['program'], ownConnections),
+    ...(isPodLink(hit) ? runtimeWarnings(hit, topology, ['simulated'], noTraffic) : [])
+  ]
+}
+
+/** A sender at either end counts, and "all others" includes every sender. */
+function bypassWarnings({ sides }: Hit, { bypasses = [] }: Topology): string[] {
+  const ends = sides.flat()
+  const matches = selectionMatcher(ends)
+  const missed = bypasses.filter(({ node, pod }) => sides[1].length === 0 || ends.includes(node) || (pod && matches(pod).length > 0))
+  return [...new Set(missed.map(({ traffic }) => traffic))].map(traffic => {
+    const senders = missed.filter(one => one.traffic === traffic).map(({ node, pod }) => (pod === undefined ? node : keyOf(pod)))
+    return `the fault misses ${traffic}: ${namesOf(senders)}`
+  })
+}

@@ -1,0 +1,40 @@
+// Applies link faults to programs of the host that connect straight to a pod's loopback address.
+//
+// No code of the cluster opens such a connection, so the server's end holds its data back. The host comes from 127.0.0.1. While any fault
+// is active, clients inside the cluster that have no address of their own use `insideClient` instead, because they apply faults themselves.
+
+import { subscribe } from 'node:diagnostics_channel'
+import type * as net from 'node:net'
+import { isMainThread } from 'node:worker_threads'
+import { type LinkCondition, outside } from '../../runtime/actor/index.js'
+import { isGateway } from '../sockets/index.js'
+import { type AddressTable, loopback } from './address-table.js'
+import { carryAccepted, passesNothing, type Route } from './faulty-traffic.js'
+import type { Network } from './network.js'
+
+/** Whether the host can connect to a pod at this address. */
+export const isLoopbackPod = (addresses: AddressTable, address: string): boolean =>
+  !addresses.isRouted && address !== loopback && !isGateway(address) && addresses.machineOf(address) !== undefined
+
+let isWatching = false
+
+/** Covers every TCP server of this thread, including those that a module opens. Pods run only in worker threads. */
+export function watchHostClients(network: Network): void {
+  if (isMainThread || isWatching) return
+  isWatching = true
+  subscribe('net.server.socket', message => carryHostClient(network, (message as { readonly socket: net.Socket }).socket))
+}
+
+/** TLS bypasses the TCP socket's stream, so a server also calls this for its TLS socket. */
+export function carryHostClient({ addresses, routes, services }: Network, socket: net.Socket): void {
+  const { remoteAddress, localAddress: address = loopback, localPort: port = 0 } = socket
+  if (remoteAddress !== loopback || !isLoopbackPod(addresses, address)) return
+  // A connection from before the first fault may be a proxy's. Blocking it twice does no harm, but delaying it twice would.
+  const isFromHost = routes.hasFaults
+  const applied = (link: LinkCondition): LinkCondition => (isFromHost || passesNothing(link) ? link : {})
+  const routeNow = (): Route | undefined => {
+    const route = routes.to({ address, port }, undefined, outside)
+    return route && { out: applied(route.back), back: applied(route.out) }
+  }
+  carryAccepted(socket, routeNow, services)
+}

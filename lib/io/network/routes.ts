@@ -1,0 +1,112 @@
+// Finds the link faults between a client and its destination. Each of them is a pod, a machine or the outside.
+//
+// The address of a Service or an Ingress is not an end of any link. Its proxy applies the faults between the client and the endpoint.
+
+import { conditionBetween, type LinkEnd, outside, worstCondition } from '../../runtime/actor/index.js'
+import { joinHostPort, parseIp } from '../../runtime/std/index.js'
+import { linksOf, noFaults, type PortServices } from '../../runtime/threads/index.js'
+import { type Destination, noPodTraffic, type PodTraffic } from '../sockets/index.js'
+import type { AddressTable } from './address-table.js'
+import { passesNothing, type Route } from './faulty-traffic.js'
+import { foreignAt } from './foreign-machines.js'
+import { isClaimed, isLocalhost } from './host-addresses.js'
+
+/** The name under which the `PodTraffic` is published. */
+export const trafficName = 'pod traffic'
+/** An `AddressAssignment` that is published under this name goes only to the main thread. */
+export const assignmentName = 'address assignment'
+/** So does a `Bypass`. */
+export const bypassName = 'link bypass'
+const serversName = 'servers'
+
+/** Publishes the machine of each server whose address does not show it, by `address:port`. */
+export const placeServers = (directory: PortServices['directory'], machines: Readonly<Record<string, string>>): Promise<void> =>
+  directory.publish(serversName, machines)
+
+export class Routes {
+  readonly #services: PortServices
+  readonly #addresses: AddressTable
+
+  constructor(services: PortServices, addresses: AddressTable) {
+    this.#services = services
+    this.#addresses = addresses
+  }
+
+  get #traffic(): PodTraffic {
+    return (this.#services.published.get(trafficName) as PodTraffic | undefined) ?? noPodTraffic
+  }
+
+  get hasFaults(): boolean {
+    return this.#services.faults !== noFaults || this.#traffic.rules.length > 0
+  }
+
+  get hasCuts(): boolean {
+    return this.#services.faults.cut.length > 0 || this.#traffic.rules.some(({ condition }) => condition.cut === true)
+  }
+
+  /** The machines that clients outside the cluster cannot reach. */
+  get isolated(): string[] {
+    return this.#traffic.rules.flatMap(({ ways, targets, condition }) =>
+      passesNothing(condition) ? targets.filter(name => ways[`${name}>${outside}`]) : []
+    )
+  }
+
+  /** Returns undefined if no fault applies. `machine` is where the client is, if its address does not show that. */
+  to(to: Destination, from: string | undefined, machine?: string): Route | undefined {
+    if (!this.hasFaults) return undefined
+    const direct = this.#hop(to, from, machine)
+    if (to.via === undefined) return direct
+    const { client, listener } = to.via
+    // A client inside the cluster has applied the faults of its own link to the listener.
+    const entry = this.#endAt(client) === undefined && this.#hop(listener, undefined, machine)
+    const hops = [this.#hop(to, client, machine), this.#hop(to, listener.address, undefined), entry || undefined]
+    return hops.reduce(worstRoute, direct)
+  }
+
+  /** The route from a server on `machine` to a client, if that is on a real node. */
+  toForeign(machine: string, address: string, commonName: string | undefined): Route | undefined {
+    const foreign = this.hasFaults ? foreignAt(this.#services, address, commonName) : undefined
+    return foreign === undefined ? undefined : this.#between([machine], [foreign])
+  }
+
+  /** Only nodes and pods have a link to the outside, so that no fault separates the host from the API. */
+  #hop(to: Destination, from: string | undefined, machine: string | undefined): Route | undefined {
+    const addresses = this.#addresses
+    if (from !== undefined && addresses.twinOf(from) === addresses.twinOf(to.address)) return undefined
+    const [sender, receiver] = [this.#endAt(from), this.#endAt(to.address)]
+    const here: LinkEnd | undefined = sender ?? (machine === undefined ? undefined : [machine])
+    if (here === undefined) return undefined
+    if (receiver !== undefined) return this.#between(here, receiver)
+    if (here[0] === outside) return undefined
+    const servers = this.#services.published.get(serversName) as Readonly<Record<string, string>> | undefined
+    const there =
+      servers?.[joinHostPort(addresses.twinOf(to.address), to.port)] ??
+      (sender !== undefined && this.#isOutside(to) ? outside : foreignAt(this.#services, to.address))
+    return there === undefined ? undefined : this.#between(here, [there])
+  }
+
+  #endAt(address: string | undefined): LinkEnd | undefined {
+    const machine = address && this.#addresses.machineOf(address)
+    return address && machine ? [machine, ...(this.#traffic.pods[this.#addresses.twinOf(address)] ?? [])] : undefined
+  }
+
+  #isOutside({ address, port, allowsHost, isOwn }: Destination): boolean {
+    const addresses = this.#addresses
+    if (addresses.twinOf(address) === this.#traffic.dnsAddress) return true
+    const ip = parseIp(address)
+    if (ip === undefined) return address.toLowerCase() !== 'localhost'
+    if (isOwn === true || (isLocalhost(ip) && allowsHost !== true)) return false
+    const listener = addresses.placeOf('TCP', address, port) ?? addresses.placeOf('UDP', address, port)
+    return listener === undefined && !isClaimed(address) && !addresses.isPlaced(address)
+  }
+
+  #between(here: LinkEnd, there: LinkEnd): Route | undefined {
+    const links = linksOf(this.#services.faults)
+    const conditionOf = (from: LinkEnd, to: LinkEnd) => conditionBetween(links.get(`${from[0]}>${to[0]}`), this.#traffic.rules, from, to)
+    const [out, back] = [conditionOf(here, there), conditionOf(there, here)]
+    return out === undefined && back === undefined ? undefined : { out: out ?? {}, back: back ?? {} }
+  }
+}
+
+const worstRoute = (one: Route | undefined, other: Route | undefined): Route | undefined =>
+  one && other ? { out: worstCondition(one.out, other.out), back: worstCondition(one.back, other.back) } : (one ?? other)

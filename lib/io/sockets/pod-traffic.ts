@@ -1,0 +1,27 @@
+// The data that lets link faults find pods by their addresses.
+
+import type { TrafficRule } from '../../runtime/actor/index.js'
+
+export interface AddressAssignment {
+  readonly address: string
+  /** Absent if the address was released. */
+  readonly pod?: { readonly namespace: string; readonly name: string; readonly labels: Readonly<Record<string, string>> }
+}
+
+/** Reports traffic of the pod at this address that link faults cannot reach. */
+export interface Bypass {
+  readonly address: string
+  /** A noun phrase, such as `UDP datagrams`. */
+  readonly traffic: string
+}
+
+/** The active traffic rules, as threads and the kernel receive them. */
+export interface PodTraffic {
+  readonly rules: readonly TrafficRule[]
+  /** By address, the selections that a pod matches. Pods that match none are left out. */
+  readonly pods: Readonly<Record<string, readonly string[]>>
+  /** The address of the built-in DNS server, which counts as outside. */
+  readonly dnsAddress?: string
+}
+
+export const noPodTraffic: PodTraffic = { rules: [], pods: {} }

@@ -1,0 +1,58 @@
+// Traffic rules are the link faults whose ends are not both machines: a group of addresses on a machine, such as pods, or the outside.
+// They apply to connections and datagrams, in addition to the link between the two machines. Messages between actors do not use them.
+
+import type { LinkCondition } from './link-condition.js'
+
+/** The end of a link that is on no machine, such as the host, the DNS server or the internet. */
+export const outside = '(outside)'
+/** In a rule, this stands for every end that is not one of the rule's targets. */
+export const allOthers = '*'
+/** Timers cannot wait longer. */
+const delayMsMax = 24 * 86_400_000
+
+export interface TrafficRule {
+  /** The affected directions, as `from>to`. */
+  readonly ways: Readonly<Record<string, true>>
+  readonly targets: readonly string[]
+  readonly condition: LinkCondition
+}
+
+/** The names of a sender or receiver: its machine or `outside`, followed by the groups that it belongs to. */
+export type LinkEnd = readonly [machine: string, ...groups: string[]]
+
+/** Returns the condition of the traffic from one end to another, given the `link` between their machines. Each rule applies at most once. */
+export function conditionBetween(
+  link: LinkCondition | undefined,
+  rules: readonly TrafficRule[],
+  from: LinkEnd,
+  to: LinkEnd
+): LinkCondition | undefined {
+  return rules.reduce((sum, { ways, targets, condition }) => {
+    const namesOf = (end: LinkEnd): readonly string[] => (end.some(name => targets.includes(name)) ? end : [...end, allOthers])
+    const receivers = namesOf(to)
+    return namesOf(from).some(a => receivers.some(b => ways[`${a}>${b}`])) ? addConditions(sum, condition) : sum
+  }, link)
+}
+
+/** Combines two faults on one link. Delays add up, and shares act independently. */
+export const addConditions = (one: LinkCondition | undefined, other: LinkCondition): LinkCondition =>
+  combine(
+    one ?? {},
+    other,
+    (a, b) => Math.min(a + b, delayMsMax),
+    (a, b) => a + b * (1 - a)
+  )
+
+/** Combines two links that the same fault may have hit, so that it does not count twice. */
+export const worstCondition = (one: LinkCondition, other: LinkCondition): LinkCondition => combine(one, other, Math.max, Math.max)
+
+type Combine = (one: number, other: number) => number
+
+function combine(one: LinkCondition, other: LinkCondition, delays: Combine, shares: Combine): LinkCondition {
+  const sum = { ...one, ...other }
+  for (const field of ['delayMs', 'jitterMs', 'loss', 'duplicate', 'reorder'] as const) {
+    const [a, b] = [one[field], other[field]]
+    if (a !== undefined && b !== undefined) sum[field] = (field.endsWith('Ms') ? delays : shares)(a, b)
+  }
+  return sum
+}

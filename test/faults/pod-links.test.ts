@@ -1,0 +1,63 @@
+// Tests which pairs of pods, machines and the outside a link fault hits.
+
+import t from 'tap'
+import { noConditions, routeBetween } from '../../lib/faults/index.js'
+import { outside } from '../../lib/runtime/actor/index.js'
+import { NotingHost, topology } from './cluster.js'
+
+const [web0, web1, db] = topology.pods
+const later = { ...web0, name: 'web-2', node: 'worker-2' }
+const peers = { web1, db, later, node: 'worker-1', api: 'control-0', outside }
+
+function after(commands: string, host = new NotingHost()): NotingHost {
+  for (const [action, ...words] of commands.split('; ').map(text => text.split(' ')))
+    host.inject({ action, targets: words.filter(word => word !== '--one-way'), oneWay: words.includes('--one-way') })
+  return host
+}
+
+t.test('a fault separates web-0 from exactly these peers', async t => {
+  for (const [commands, wanted] of Object.entries({
+    'partition pod/web-0': 'web1 db later node api outside',
+    'partition pod/web-1': 'web1',
+    'cut pod/app=web': 'db node api outside',
+    'cut pod/app=web pod/app=web': 'web1 later',
+    'cut pod/web-* pod/web-*': 'web1',
+    'cut pod/shop/db-0 pod/app=web': 'db',
+    'cut pod/shop/db-0 pod/app=web --one-way': '',
+    'cut pod/web-0 worker-2': 'later',
+    'cut control-0 pod/web-0': 'api',
+    'cut worker-1': 'later api outside',
+    'cut worker-1 worker-2': 'later',
+    'cut worker-1,worker-2; heal worker-1': '',
+    'cut pod/web-0 pod/web-1,pod/shop/db-0; heal pod/web-1': 'db',
+    'cut pod/web-0 pod/web-1,pod/shop/db-0; heal pod/shop/db-0 pod/web-0': 'web1',
+    'cut pod/web-0 worker-2,control-0; heal worker-2': 'api'
+  })) {
+    const { conditions } = after(commands)
+    const cut = Object.entries(peers).filter(([, peer]) => routeBetween(conditions, web0, peer).out.cut)
+    t.equal(cut.map(([name]) => name).join(' '), wanted, commands)
+  }
+})
+
+t.test('each fault counts once, and adds to those of the nodes', async t => {
+  const { conditions } = after('slow pod/app=web pod/app=web; slow worker-1; slow pod/web-0 --one-way')
+  t.strictSame(routeBetween(conditions, web0, later), { out: { delayMs: 150 }, back: { delayMs: 100 } })
+})
+
+t.test('healing a pod ends its faults', async t => {
+  const host = after('cut pod/web-0; slow pod/app=web; lose worker-2 pod/web-0; heal pod/web-0')
+  t.strictSame([host.ids, host.conditions], [[], noConditions()])
+  t.throws(() => after('cut pod/web-0; heal pod/web-0 worker-2'), /no active fault names both/)
+})
+
+t.test('a fault rejects or names what it cannot reach', async t => {
+  const host = new NotingHost()
+  const bypasses = [{ node: db.node, pod: db, traffic: 'datagrams' }]
+  host.seen = { ...topology, pods: [web0, { ...web1, hostNetwork: true }, db], bypasses }
+  const warningsOf = (...targets: string[]) => host.inject({ action: 'cut', targets }).warnings
+  t.throws(() => warningsOf('pod/web-1'), /hostNetwork.*name its node/)
+  t.throws(() => warningsOf('pod/web-0', 'pod/web-0'), /no link to itself/)
+  t.strictSame(warningsOf('pod/app=web', 'worker-2'), ['the fault misses pods that have hostNetwork: pod/default/web-1'])
+  t.strictSame(warningsOf('pod/web-0'), ['the fault misses datagrams: pod/shop/db-0'])
+  t.equal(warningsOf('pod/web-0', 'worker-2'), undefined)
+})
