@@ -3,6 +3,7 @@
 // The same experiment and seed give the same run and the same report, with or without a trace.
 
 import type { Fault, FaultList, Injected, Topology, Wanted } from '../../faults/index.js'
+import { podInfoOf, routeBetween } from '../../faults/index.js'
 import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'
 import { type ApiClient, failed, ok, type Result, statusError, type WatchEvent, watchEvents } from '../../kubernetes/client/index.js'
 import { defaultVersion, resourceOf } from '../../kubernetes/gates/index.js'
@@ -22,7 +23,7 @@ import {
   tickMs
 } from '../../proof/experiment/index.js'
 import { type Probe, type ProbeAnswer, SimulatedCalls, type SimulatedView } from '../../proof/probe/index.js'
-import { type Flow, machineOf } from '../../runtime/actor/index.js'
+import { type Flow, machineOf, outside } from '../../runtime/actor/index.js'
 import { seededRandom } from '../../runtime/std/index.js'
 import type { TracedObject, TraceRecord } from '../../runtime/trace/index.js'
 
@@ -164,10 +165,7 @@ class SimulatedHost implements ExperimentHost {
       nodes,
       faultyLinks: Object.keys(links),
       nowMs: this.nowMs(),
-      route: (node, to) =>
-        to === 'dns'
-          ? { out: {}, back: {} }
-          : { out: links[`${node}>${to.spec.nodeName}`] ?? {}, back: links[`${to.spec.nodeName}>${node}`] ?? {} },
+      route: (node, to) => routeBetween(conditions, node, peerOf(to)),
       isPaused: pod => pod.spec.containers.some(container => podFaults.pauses(pod, container))
     }
   }
@@ -199,4 +197,10 @@ function* watchFlow(api: ApiClient, path: string, timeoutMs: number, told: (even
     }
     for (const piece of batch.items) for (const event of watchEvents(piece)) told(event)
   }
+}
+
+function peerOf(to: Parameters<SimulatedView['route']>[1]): Parameters<typeof routeBetween>[2] {
+  if (to === 'dns') return outside
+  const pod = podInfoOf(to)
+  return pod.hostNetwork === true ? pod.node : pod
 }
