@@ -12,7 +12,7 @@ import { whyNoContainers } from './containers/system.js'
 
 const root = '/usr/share/nginx/html'
 const page = { ...web, call: 'service/web/page' }
-const client = { call: 'pod/web-*', command: ['wget', '-T1', '-qO-', 'web/page'], body: 'hello', every: '500ms', timeout: '3s' }
+const client = { call: 'pod/web-*', command: ['wget', '-qO-', 'web/page'], body: 'hello', every: '500ms', timeout: '3s' }
 const denyAll = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
