@@ -11,8 +11,8 @@ import { startRegistry } from './containers/registry.js'
 import { whyNoContainers } from './containers/system.js'
 
 const root = '/usr/share/nginx/html'
-const page = { ...web, call: 'service/web/page' }
-const client = { call: 'pod/web-*', command: ['wget', '-qO-', 'web/page'], body: 'hello', every: '500ms', timeout: '3s' }
+const page = { call: 'service/web/page', every: '500ms', timeout: '5s' }
+const client = { call: 'pod/web-*', command: ['wget', '-qO-', 'web/page'], body: 'hello', timeout: '3s' }
 const denyAll = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',

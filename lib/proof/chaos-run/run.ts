@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { boundChecks } from '../experiment/index.js'
+import { pauseWarnings } from '../probe/index.js'
 import { Breaker } from './breaker.js'
 import { credentialsOf } from './credentials.js'
 import { isDestructive, isDrawable, type LiveFault, liveFaultKinds, planLiveFaults } from './fault-plan.js'
@@ -70,7 +71,10 @@ export class LiveRun {
   }
 
   get warnings(): string[] {
-    const ofProbes = this.probers.flatMap(({ probe, tally }) => tally.report().warnings.map(warning => `${probe.name}: ${warning}`))
+    const actions = this.breaker.drawn.flatMap(({ fault }) => fault?.action ?? [])
+    const ofProbes = this.probers.flatMap(({ probe, tally }) =>
+      [...tally.report().warnings, ...pauseWarnings(probe.call, actions)].map(warning => `${probe.name}: ${warning}`)
+    )
     return [...this.breaker.warnings, ...ofProbes]
   }
 

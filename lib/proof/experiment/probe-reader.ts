@@ -8,9 +8,13 @@ import type { BoundProbe, Bounds } from './experiment.js'
 import { boundsOf, durationOf, shareOf, type ValueReader } from './values.js'
 
 const everyMsMin = 20
+/** Each command starts a process, which takes CPU time from the pods that are measured. */
+const commandEveryMs = 500
 const periodMsMax = 10_000
 /** The number of one probe's calls that may be unfinished at a time. */
 const unfinishedMax = 50
+
+const isPod = (call: string): boolean => /^pods?\//.test(call)
 
 /** Reads `service/web`, or a YAML map such as `{ call: service/db, protocol: tcp }`. A string says what was expected instead. */
 export function readProbeFlag(text: string): (BoundProbe & { readonly call: Probe }) | string {
@@ -30,7 +34,7 @@ export function readBoundProbe(fields: Fields): BoundProbe {
   const text = fields.text('call')
   const timeoutMs = periodOf(fields, 'timeout', 1) ?? probeTimeoutMs
   const everyMsLeast = Math.max(everyMsMin, Math.ceil(timeoutMs / unfinishedMax))
-  const everyMs = periodOf(fields, 'every', everyMsLeast) ?? Math.max(probeEveryMs, everyMsLeast)
+  const everyMs = periodOf(fields, 'every', everyMsLeast) ?? Math.max(isPod(text) ? commandEveryMs : probeEveryMs, everyMsLeast)
   const call = text === 'api/read' || text === 'api/write' ? text : { ...readCall(fields, text), timeoutMs }
   const name = fields.text('name') || (typeof call === 'string' || call.node === undefined ? text : `${text} from ${call.node}`)
   const bounds = {
@@ -68,7 +72,7 @@ function readLatency(fields: Fields, timeoutMs: number): BoundProbe['latencyMs']
 }
 
 function readCall(fields: Fields, text: string): Probe {
-  const isOfPod = /^pods?\//.test(text)
+  const isOfPod = isPod(text)
   const target = isOfPod ? readPodProbe(text) : readProbe(text)
   const options = { ...optionalText(fields, 'node'), ...(isOfPod ? readCommand(fields) : readRequest(fields)) }
   if (typeof target === 'string') {

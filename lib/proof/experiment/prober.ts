@@ -1,7 +1,7 @@
 // Calls a Service or the API at a steady rate, without waiting for earlier calls, and counts the responses.
 
 import { kindOf } from '../../faults/index.js'
-import { failure, type ProbeAnswer, ProbeTally, probeEveryMs, withBaseline } from '../probe/index.js'
+import { failure, type ProbeAnswer, ProbeTally, pauseWarnings, probeEveryMs, withBaseline } from '../probe/index.js'
 import type { ObjectName } from './condition.js'
 import type { BoundProbe, Single } from './experiment.js'
 import { type ApiCall, answerOf, type ExperimentHost, sleep, type Task } from './host.js'
@@ -49,8 +49,8 @@ export class Prober {
   warnings(steps: readonly Single[]): string[] {
     const { name, call, latencyMs } = this.probe
     const warnings = [...this.tally.report().warnings]
-    if (typeof call !== 'string' && call.protocol === 'tcp' && steps.some(step => step.verb === 'fault' && step.fault.action === 'pause'))
-      warnings.push('a paused server still accepts TCP connections: to see whether it responds, use HTTP or a command')
+    const actions = steps.flatMap(step => (step.verb === 'fault' ? [step.fault.action] : []))
+    if (typeof call !== 'string') warnings.push(...pauseWarnings(call, actions))
     if (this.#host.name === 'simulator') {
       const mayChange = steps.some(({ verb }) => verb === 'apply' || verb === 'patch')
       if (typeof call !== 'string' && (mayChange || call.path !== '/' || (call.statuses ?? call.body) !== undefined))

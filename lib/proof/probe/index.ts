@@ -16,7 +16,7 @@ export {
   withBaseline
 } from './probe.js'
 export { probeLines } from './report.js'
-export { policyWarnings, portOf, type ServiceView } from './service.js'
+export { pauseWarnings, policyWarnings, portOf, type ServiceView } from './service.js'
 export { type ClientSockets, callService } from './service-call.js'
 export { SimulatedCalls, type SimulatedView } from './simulated.js'
 export { type ProbeReport, ProbeTally } from './tally.js'

@@ -32,6 +32,12 @@ export function portOf({ port }: Probe, view: ServiceView): number | string {
   return ports.find(one => one.port === (port ?? one.port))?.port ?? `it has no TCP port${port === undefined ? '' : ` ${port}`}`
 }
 
+/** `actions` are those of the run's faults. */
+export const pauseWarnings = ({ protocol }: Probe, actions: readonly string[]): string[] =>
+  protocol === 'tcp' && actions.includes('pause')
+    ? ['a paused server still accepts TCP connections: to see whether it responds, use HTTP or a command']
+    : []
+
 /** The client has no labels and no namespace, so no policy could allow it. */
 export const policyWarnings = (hasPolicies: boolean): string[] =>
   hasPolicies ? ['NetworkPolicies do not apply to this probe: to test them, use a probe that runs a command in a pod'] : []
