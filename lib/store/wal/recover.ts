@@ -96,6 +96,7 @@ export class Recovery {
     const foreign = typeof header === 'string' ? undefined : foreignness(header, this.#identity)
     if (foreign !== undefined && this.#stop?.verdict !== 'foreign') this.#stop = { verdict: 'foreign', sequence, reason: foreign }
     if (this.#stop === undefined) this.#stop = this.#add(sequence, bytes, header)
+    this.#scan.replay.detach(bytes)
   }
 
   /** `durable`: the log is known to have reached that far. */

@@ -1,7 +1,10 @@
 // Replay: what the records of a log, in their order, amount to.
 
-import { utf8Text } from '../../runtime/std/index.js'
+import { releasableBytes, utf8Text } from '../../runtime/std/index.js'
 import { getU64, recordHeaderBytes, recordType, viewOf, type WalEntry, type WalHardState, type WalSnapshot } from './format.js'
+
+/** A larger entry gets its own buffer, which the store can keep as a value without another copy. */
+const sharedEntryBytesMax = 16 << 10
 
 export class Replay {
   hardState: WalHardState | undefined
@@ -29,6 +32,24 @@ export class Replay {
     return count === records ? undefined : `the batch has ${count} records and claims ${records}`
   }
 
+  /**
+   * Copies the entries that are still views of this segment, so that it can be freed. Small entries share one buffer. Thousands of small
+   * ones would enlarge the thread's malloc arena for good, and a restarted member may get another arena each time.
+   */
+  detach(segment: Uint8Array): void {
+    const isShared = ({ data }: WalEntry): boolean => data.buffer === segment.buffer && data.length <= sharedEntryBytesMax
+    const shared = releasableBytes(this.entries.filter(isShared).reduce((sum, { data }) => sum + data.length, 0))
+    let end = 0
+    this.entries = this.entries.map(entry => {
+      const { index, term, kind, data } = entry
+      if (data.buffer !== segment.buffer) return entry
+      if (!isShared(entry)) return { index, term, kind, data: data.slice() }
+      shared.set(data, end)
+      end += data.length
+      return { index, term, kind, data: shared.subarray(end - data.length, end) }
+    })
+  }
+
   /** To be asked once all batches are in. */
   finish(): string | undefined {
     const base = this.snapshot?.index ?? 0
@@ -46,7 +67,7 @@ export class Replay {
           index: first,
           term: second,
           kind: type === recordType.config ? 'config' : 'normal',
-          data: bytes.slice(rest, end)
+          data: bytes.subarray(rest, end)
         })
       case recordType.hardState:
         if (rest >= end) return 'a hard state is incomplete'

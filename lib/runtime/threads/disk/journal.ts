@@ -9,6 +9,7 @@ import * as path from 'node:path'
 import { type DiskCondition, decayed, type FilePart, filePartBytesMax, isFileName, type Mark, type Segment } from '../../actor/index.js'
 import { throwIfFailing, throwIfFull } from './disk-faults.js'
 import { JournalMark, readMark } from './journal-mark.js'
+import { readLargeFile } from './read-large-file.js'
 
 const aheadBytes = 1 << 20
 const zeros = new Uint8Array(aheadBytes)
@@ -59,9 +60,7 @@ export class Journal {
 
   readSegment(sequence: number): Uint8Array | null {
     const file = this.#pathOf(sequence)
-    if (!fs.existsSync(file)) return null
-    const { buffer, byteOffset, length } = fs.readFileSync(file)
-    return new Uint8Array(buffer, byteOffset, length) // Not a copy: a segment is large.
+    return fs.existsSync(file) ? readLargeFile(file) : null
   }
 
   files(): { name: string }[] {
@@ -352,7 +351,7 @@ export function undoUnsynced(directory: string, synced: SharedArrayBuffer): numb
   const [sequence = 0, length = 0] = new Int32Array(synced)
   const file = path.join(directory, segmentName(sequence))
   if (sequence === 0 || !fs.existsSync(file)) return 0
-  const bytes = fs.readFileSync(file)
+  const bytes = readLargeFile(file)
   const lost = bytes.subarray(length).findLastIndex(byte => byte !== 0) + 1
   if (lost > 0) {
     const descriptor = fs.openSync(file, 'r+')
