@@ -2,6 +2,7 @@
 
 import { type ModuleOwner, modulePort } from '../lib/containers/module/index.js'
 import { type ProgramOwner, programPort } from '../lib/containers/program/index.js'
+import { podDiskPort } from '../lib/containers/runtime/index.js'
 import { type ShellOwner, shellPort } from '../lib/containers/shell/index.js'
 import {
   attachToLog,
@@ -28,7 +29,7 @@ const neighboursTimeoutMs = 2_000 // Below what the shell waits for an answer.
 
 export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
   name: 'container',
-  ports: [httpPort, grpcPort, socketsPort, shellPort, modulePort, programPort, cryptoPort],
+  ports: [httpPort, grpcPort, socketsPort, shellPort, modulePort, programPort, cryptoPort, podDiskPort],
   init: (ctx, args) => new StandInContainer(ctx, args),
   on: {
     started: (ctx, state) => state.started(() => ctx.defer()),
@@ -100,6 +101,7 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
     moduleExit: (_ctx, state, { code, detail }) => state.moduleExited(code, detail),
     modulePortMoved: (_ctx, { ports }, { from, to }) => ports.movedTo(from, to)
   },
+  settled: (_ctx, { logWriter }) => logWriter.flush(),
   sink: (_ctx, state, sink, event) => state.heardOfReader(sink, event === 'closed'),
   stopping: (_ctx, state) => state.finish({ exitCode: 137, signal: 9 })
 }

@@ -143,6 +143,9 @@ function* start(ctx: Context<ContainersProtocol>, state: ContainersState, config
   const args = { config, modules, containers: ctx.self, kubelet: kubeletOf(ctx, state), hasOwnThread: options !== undefined }
   state.known.set(address, { config: reportedConfig(config), startedAtMs: ctx.clusterMs, notes: [], phase: 'running' })
   noteVolumes(state, config)
+  // Only this thread creates volumes on disk.
+  for (const volume of options === undefined ? [] : config.volumes.filter(({ isOnPodDisk }) => isOnPodDisk))
+    yield* ask(ctx.port(shellPort), volumeTimeoutMs, 'volume', shellVolume(volume, false))
   const astray = options === undefined ? yield* strayMount(ctx, config) : undefined
   const program =
     astray === undefined
@@ -236,7 +239,7 @@ function noteVolumes({ volumes }: ContainersState, { pod, volumes: used }: Conta
   volumes.set(pod.uid, names)
 }
 
-/** An emptyDir goes with the last container of its pod. */
+/** A pod's volumes are unmounted with its last container. */
 function forgetVolumes(ctx: Context<ContainersProtocol>, { known, volumes }: ContainersState): void {
   if (volumes.size === 0) return
   const pods = new Set([...known.values()].map(({ config }) => config.pod.uid))

@@ -3,7 +3,7 @@
 // Containers outlive it. A kubelet that starts takes over what it finds; pods whose objects are gone are cleaned up.
 
 import { findModule, imageResolver, type ModuleImage, saysMissing } from '../lib/containers/images/index.js'
-import { type ActorRuntimeOptions, type ContainerEvents, RuncRuntime, runcAddress } from '../lib/containers/runtime/index.js'
+import { type ActorRuntimeOptions, type ContainerEvents, podDiskPort, RuncRuntime, runcAddress } from '../lib/containers/runtime/index.js'
 import { SimulatedRuntime } from '../lib/containers/simulated/index.js'
 import { containersThread, StandInRuntime } from '../lib/containers/stand-in/index.js'
 import { cryptoPort } from '../lib/io/crypto/index.js'
@@ -38,7 +38,6 @@ import {
   type KubeletPluginsOptions,
   KubeletServer,
   kubeletPort,
-  type LogKeeper,
   type LogOptions,
   type LogQuery,
   listenAsKubelet,
@@ -72,14 +71,13 @@ import {
   type Context,
   type Flow,
   machineOf,
-  open,
   type Ref,
   type Refusal,
   refuse,
   type Stream,
   sleep
 } from '../lib/runtime/actor/index.js'
-import type { Breakable, Revisable, SupervisorProtocol } from './supervisor.js'
+import type { Boot, Breakable, Revisable, SupervisorProtocol } from './supervisor.js'
 
 export interface KubeletArgs extends NodeArgs, StaticPodsOptions, Partial<NodePace> {
   readonly apiservers: readonly ApiRef[]
@@ -98,6 +96,8 @@ export interface KubeletArgs extends NodeArgs, StaticPodsOptions, Partial<NodePa
   readonly supervisor?: string
   /** Those in force when it starts; its supervisor adds them. */
   readonly faults?: readonly PodFault[]
+  /** Its supervisor adds this at the first start after the whole machine was down. */
+  readonly boot?: Boot
 }
 
 export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner, Breakable<readonly PodFault[]>, Revisable<KubeletArgs> {
@@ -136,12 +136,11 @@ type KubeletContext = Context<KubeletProtocol, 'pods'>
 
 const reconcileMs = 30_000 // Real. Exits are told; this is for those that got lost.
 const recoverRetryMs = 100
-const openTimeoutMs = 5_000
 
 export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> = {
   name: 'kubelet',
   mailboxMax: 16_384,
-  ports: [socketsPort, grpcHealthPort, httpPort, textFilesPort, localGrpcPort, foldersPort, grpcPort, cryptoPort],
+  ports: [socketsPort, grpcHealthPort, httpPort, textFilesPort, localGrpcPort, foldersPort, grpcPort, cryptoPort, podDiskPort],
   init(ctx, args) {
     const facts = nodeFacts(args, { version: versionOf(gatesOf(args.gates)), ...(args.tls !== undefined && { port: kubeletPort }) })
     const client = new ApiClient(ctx as ClientContext, { apiservers: args.apiservers, fieldManager: 'kubelet' })
@@ -227,10 +226,10 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     httpStalled: (ctx, _state, { id }) => ctx.tell(ctx.port(httpPort), 'abort', { ids: [id] }),
     containerExited: (_ctx, { workers }, report) => workers.exited(report),
     *logs(ctx, state, query) {
-      const address = logOf(state, query, query.previous === true)
-      if (typeof address !== 'string') return address
-      const opened = yield* open(address, openTimeoutMs, 'logs', logOptions(query))
-      if (!opened.ok) return refuse('bad request', `unable to retrieve container logs for ${address}: ${opened.error.code}`)
+      const run = runOf(state, query, query.previous === true)
+      if (!('id' in run)) return run
+      const opened = run.runtime.openLog && (yield* run.runtime.openLog(run.id, logOptions(query)))
+      if (!opened?.ok) return refuse('bad request', `unable to retrieve container logs for ${run.id}: ${opened?.error.code}`)
       const sink = ctx.stream()
       const source = opened.value
       try {
@@ -248,13 +247,10 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       }
     },
     *exec(_ctx, state, query) {
-      const log = logOf(state, query, false) // A command is refused where a log would be.
-      if (typeof log !== 'string') return log
+      const run = runOf(state, query, false)
+      if (!('id' in run)) return run
       const { argv, stdin, timeoutMs } = query
-      const worker = state.workers.find(query.namespace, query.pod)
-      if (worker === undefined) return notHere(query.pod)
-      const id = worker.view(query.container)?.run?.id ?? ''
-      const outcome = yield* worker.runtime.exec(id, { argv, timeoutMs, ...(stdin === undefined ? {} : { stdin }) })
+      const outcome = yield* run.runtime.exec(run.id, { argv, timeoutMs, ...(stdin === undefined ? {} : { stdin }) })
       return outcome.ok ? outcome.value : refuse(outcome.error.code, outcome.error.detail)
     }
   },
@@ -350,7 +346,7 @@ function runtimesOf(ctx: KubeletContext, args: KubeletArgs, { state, changed }: 
   }
   if (args.runtime === 'simulated') {
     const exited = (report: ContainerReport): void => state().workers.exited(report)
-    const options = { startDelayMs: args.startDelayMs ?? 0, exited, pull, isMissing: saysMissing }
+    const options = { startDelayMs: args.startDelayMs ?? 0, exited, pull, isMissing: saysMissing, boot: args.boot }
     return new Runtimes([new SimulatedRuntime(ctx as ClientContext, options)], isAdded)
   }
   const machine = machineOf(ctx.self)
@@ -375,16 +371,16 @@ const runIds = (worker: PodWorker): readonly string[] => containersOf(worker.pod
 
 const notHere = (pod: string): Refusal => refuse('not found', `pod ${JSON.stringify(pod)} does not run here`)
 
-function logOf(
+function runOf(
   state: KubeletState,
   { namespace, pod, container }: Pick<LogQuery, 'namespace' | 'pod' | 'container'>,
   previous: boolean
-): Ref<LogKeeper> | Refusal {
+): { readonly id: string; readonly runtime: ContainerRuntime } | Refusal {
   const worker = state.workers.find(namespace, pod)
   if (worker === undefined) return notHere(pod)
-  if (worker.runtime.logOf === undefined) return refuse('not supported', 'simulated containers write no log and run no command')
+  if (worker.runtime.openLog === undefined) return refuse('not supported', 'simulated containers write no log and run no command')
   const run = logRun(worker.pod, container, worker.view(container), previous)
-  return 'id' in run ? worker.runtime.logOf(run.id) : refuse('bad request', run.fault)
+  return 'id' in run ? { id: run.id, runtime: worker.runtime } : refuse('bad request', run.fault)
 }
 
 const logOptions = ({ namespace: _, pod: _pod, container: _container, previous: _previous, ...options }: LogQuery): LogOptions => options

@@ -16,5 +16,6 @@ export const runcContainer: Actor<LimitedContainer, RuncContainerArgs, RuncConta
     work: (_ctx, state) => state.work(),
     resize: (_ctx, state, resources) => state.resize(resources)
   },
+  settled: (_ctx, { logWriter }) => logWriter.flush(),
   sink: (_ctx, state, sink) => state.heardOf(sink as Sink<never>)
 }

@@ -4,7 +4,13 @@
 
 import { HostPorts } from '../lib/containers/pod-network/index.js'
 import { type ContainerNews, type RuncOwner, type RuncProtocol, runcPort } from '../lib/containers/runc/index.js'
-import { type ContainerEvents, containerAddress, type RuntimeProtocol, reportedConfig } from '../lib/containers/runtime/index.js'
+import {
+  type ContainerEvents,
+  containerAddress,
+  podDiskPort,
+  type RuntimeProtocol,
+  reportedConfig
+} from '../lib/containers/runtime/index.js'
 import { type SocketsOwner, socketsPort } from '../lib/io/sockets/index.js'
 import type {
   ContainerReport,
@@ -52,7 +58,7 @@ const containersMax = 2_000
 
 export const runc: Actor<Protocol, Record<never, never>, RuncState> = {
   name: 'runc',
-  ports: [runcPort, socketsPort],
+  ports: [runcPort, socketsPort, podDiskPort],
   init: ctx => ({
     known: new Map(),
     starting: new Map(),

@@ -52,12 +52,17 @@ export interface Revisable<Args> {
   revise(args: Args): Record<string, never>
 }
 
+/** How a machine comes back: with its disk, or as a new instance. */
+export type Boot = 'restarted' | 'replaced'
+
 export interface SupervisorProtocol {
   /** Those children are not restarted until released. */
   hold(held: Held): void
   release(held: Held): void
   /** For a child that is `Breakable`, in this life and all later ones. Undefined: it has none. */
   setFaults(of: { readonly address: string; readonly faults: unknown }): void
+  /** The child's machine is about to go down. The child's next start gets `boot` in its arguments. */
+  setBoot(of: { readonly address: string; readonly boot: Boot }): void
   children(): readonly ChildStatus[]
   /** Starts a child that is started on demand, if it was not yet. */
   need(child: { readonly address: string }): void
@@ -98,6 +103,7 @@ interface SupervisorState {
   readonly children: Map<string, Child>
   readonly places: Map<string, string | null> // Which actor was placed, by address; null: displaced, and never placed again.
   readonly faults: Map<string, unknown> // By address: they also hold for a child that is dropped and added again.
+  readonly boots: Map<string, Boot> // By address.
   readonly held: Set<string> // Addresses: these too stay held when they are dropped and added again.
   stopping: boolean
 }
@@ -117,7 +123,8 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
     child.state = 'up'
     child.upSinceMs = ctx.nowMs
     const { address, actor, thread } = child.spec
-    ctx.spawn(address, find(actor) as never, argsOf(child, state.faults.get(address)), { thread })
+    ctx.spawn(address, find(actor) as never, argsOf(child, state), { thread })
+    state.boots.delete(address)
   }
 
   const startDue = (ctx: SupervisorContext, state: SupervisorState): void => {
@@ -129,21 +136,15 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
 
   return {
     name: 'supervisor',
-    init(ctx, { children, policy }) {
-      const state: SupervisorState = {
-        policy: { ...restartPolicyDefault, ...policy },
-        children: new Map(children.map(spec => [spec.address, newChild(spec)])),
-        places: new Map(),
-        faults: new Map(),
-        held: new Set(),
-        stopping: false
-      }
+    init(ctx, args) {
+      const state = newState(args)
       for (const child of state.children.values()) if (child.spec.onDemand !== true) start(ctx, state, child)
       return state
     },
     on: {
       hold,
       setFaults,
+      setBoot: (_ctx, { boots }, { address, boot }) => void boots.set(address, boot),
       release(ctx, state, held) {
         release(ctx, state, held)
         startDue(ctx, state)
@@ -180,6 +181,16 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
     }
   }
 }
+
+const newState = ({ children, policy }: SupervisorArgs): SupervisorState => ({
+  policy: { ...restartPolicyDefault, ...policy },
+  children: new Map(children.map(spec => [spec.address, newChild(spec)])),
+  places: new Map(),
+  faults: new Map(),
+  boots: new Map(),
+  held: new Set(),
+  stopping: false
+})
 
 /** Children that come and go while it runs. */
 const growing = (start: (ctx: SupervisorContext, state: SupervisorState, child: Child) => void) => ({
@@ -253,9 +264,10 @@ const newChild = (spec: ChildSpec): Child => ({
   lastDeath: ''
 })
 
-function argsOf({ spec: { args }, heldBelow: keptDown }: Child, faults: unknown): unknown {
-  if (keptDown.length === 0 && faults === undefined) return args
-  return { ...(args as object), ...(keptDown.length > 0 && { keptDown }), ...(faults !== undefined && { faults }) }
+function argsOf({ spec: { address, args }, heldBelow: keptDown }: Child, state: SupervisorState): unknown {
+  const [faults, boot] = [state.faults.get(address), state.boots.get(address)]
+  if (keptDown.length === 0 && faults === undefined && boot === undefined) return args
+  return { ...(args as object), ...(keptDown.length > 0 && { keptDown }), ...(faults !== undefined && { faults }), ...(boot && { boot }) }
 }
 
 function chosen(state: SupervisorState, addresses: readonly string[] | undefined): Child[] {

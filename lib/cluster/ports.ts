@@ -16,6 +16,7 @@ export const ports: PortTable = {
   manifests: async () => (await import('../io/text-files/node/port.js')).textFiles,
   module: async () => (await import('../containers/module/node/port.js')).module,
   'named-files': immediate(async () => (await import('../io/named-files/node/port.js')).namedFiles),
+  'pod-disk': async () => (await import('../containers/runtime/node/port.js')).podDisk,
   process: immediate(async () => (await import('../io/process/node/port.js')).processUsage),
   program: async () => (await import('../containers/program/node/port.js')).program,
   resources: immediate(async () => (await import('../io/resources/node/port.js')).resources),

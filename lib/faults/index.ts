@@ -1,5 +1,6 @@
 // Faults as values, their catalogue, target syntax, and the injector that applies them to any host. This folder does no I/O.
 
+export { bootAfter } from './boot.js'
 export { catalogue, type Fault, type FaultName, kindNamed, kindOf, type OptionsOf } from './catalogue.js'
 export { type Conditions, noConditions } from './conditions.js'
 export { electionMsMax, type FaultBase, FaultError, type FieldPath, NobodyLeads } from './fault.js'

@@ -221,6 +221,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/images': { imports: [...component, ...of('containers', 'registry shell program')], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/runtime': { imports: [...component, 'lib/containers/registry'], types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/runtime/node': { imports: [...realPorts, ...of('containers', 'runtime directories')], node: true },
   'lib/containers/stand-in': {
     imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'runtime shell program module images')]
   },

@@ -2,6 +2,7 @@
 
 import {
   type Act,
+  bootAfter,
   type Conditions,
   type FaultBase,
   type Hits,
@@ -14,6 +15,7 @@ import {
 } from '../../faults/index.js'
 import { type Cast, type Imposers, runSteps, ThreadsHost } from '../../faults/threads/index.js'
 import type { MachinePlan } from '../../plan/index.js'
+import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration, unreachable } from '../../runtime/std/index.js'
 import type { ClusterActors, ClusterInfo } from '../cluster-info.js'
 import { wipeDisk } from '../data-dir.js'
@@ -76,6 +78,8 @@ export class ClusterHost extends ThreadsHost {
   }
 
   override async perform(act: Act): Promise<string> {
+    const boot = bootAfter(act, this.#cluster.plan.machines)
+    if (boot !== undefined) this.parts.tellSupervisor(machineOf(boot.address), 'setBoot', boot)
     switch (act.act) {
       case 'kill':
       case 'pause':

@@ -1,6 +1,6 @@
 // filesystem: the files that a stand-in container sees: its own, its mounts, its volumes on the disk of the host.
 
-export { volumeFolders } from '../directories/index.js'
+export { podsFolderOf, volumeFolders } from '../directories/index.js'
 export { newRoot, type RunFiles } from './container-root.js'
 export { FileFault, type FileNode, FileTree, faultTexts, type Inode, root } from './file-tree.js'
 export { type FileStat, FileView } from './file-view.js'

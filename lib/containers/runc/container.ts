@@ -31,7 +31,15 @@ import {
   type Source
 } from '../../runtime/actor/index.js'
 import { concatBytes } from '../../runtime/std/index.js'
-import { type ContainerEvents, type LimitedContainer, LogBuffer, LogStream, reportedConfig, withMessage } from '../runtime/index.js'
+import {
+  type ContainerEvents,
+  type LimitedContainer,
+  LogBuffer,
+  LogStream,
+  LogWriter,
+  reportedConfig,
+  withMessage
+} from '../runtime/index.js'
 import { listen, portTimeoutMs, runToEnd, say, talkWith, windowItems } from './conversation.js'
 import type { Output, RuncProtocol } from './protocol.js'
 
@@ -53,6 +61,7 @@ const sayTimeoutMs = 10_000
 const attachedMax = 32
 
 export class RuncContainer {
+  readonly logWriter: LogWriter
   readonly #ctx: Context<LimitedContainer>
   readonly #args: RuncContainerArgs
   readonly #log = new LogBuffer()
@@ -66,6 +75,7 @@ export class RuncContainer {
   constructor(ctx: Context<LimitedContainer>, args: RuncContainerArgs) {
     const { pod, name, attempt } = args.config
     this.#ctx = ctx
+    this.logWriter = new LogWriter(ctx, args.config, this.#log)
     this.#args = args
     this.#report = { config: reportedConfig(args.config), phase: 'running', startedAtMs: ctx.clusterMs, notes: [] }
     ctx.show({ pod: `${pod.namespace}/${pod.name}`, container: name, attempt })

@@ -10,7 +10,7 @@ import type {
   ContainerTalk,
   ExecCommand,
   ExecResult,
-  LogKeeper,
+  LogOptions,
   OpenedVolume,
   SignalName,
   TalkEnd,
@@ -19,9 +19,10 @@ import type {
   Work
 } from '../../kubernetes/kubelet/index.js'
 import { ask, type Context, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
+import { type PodOnDisk, podDiskPort } from './pod-disk.js'
 import { type ContainerService, containerAddress, type RunningContainer, type VolumeService } from './protocol.js'
 
-export type ActorRuntimeContext = Pick<Context<unknown, never>, 'tell' | 'run' | 'nowMs'>
+export type ActorRuntimeContext = Pick<Context<unknown, never>, 'tell' | 'run' | 'nowMs' | 'port'>
 
 export interface ActorRuntimeOptions {
   readonly machine: string
@@ -33,6 +34,7 @@ export interface ActorRuntimeOptions {
 }
 
 const listTimeoutMs = 5_000
+const logTimeoutMs = 5_000
 const triesMax = 40 // Attempts to reach the runtime's actor while its thread starts.
 const betweenTriesMs = 50
 const resumeWaitMs = 2_000 // A command may follow `resume` before the runtime has confirmed it.
@@ -48,6 +50,7 @@ export abstract class ActorRuntime {
   readonly #startTimeoutMs: number
   /** The IDs of paused containers. The actor of one may be frozen with it, so it gets only messages that do not expire. */
   readonly #paused = new Set<string>()
+  #onDisk: readonly PodOnDisk[] | undefined // What the node's disk held when the kubelet started.
   #reports: readonly ContainerReport[] = []
 
   constructor(ctx: ActorRuntimeContext, options: ActorRuntimeOptions, startTimeoutMs: number) {
@@ -58,6 +61,10 @@ export abstract class ActorRuntime {
 
   /** False: it runs but does not answer. If it does not run, there are no containers. */
   *recover(): Flow<boolean> {
+    if (this.#onDisk === undefined) {
+      const found = yield* ask(this.#ctx.port(podDiskPort), listTimeoutMs, 'list')
+      this.#onDisk = found.ok ? found.value : []
+    }
     const listed: Outcome<readonly ContainerReport[]> = yield* ask(this.#options.actor, listTimeoutMs, 'list')
     if (!listed.ok && listed.error.code !== 'unreachable') return false
     if (listed.ok) this.#options.runs()
@@ -67,6 +74,18 @@ export abstract class ActorRuntime {
 
   reports(pod: Pod): readonly ContainerReport[] {
     return this.#reports.filter(({ config }) => config.pod.uid === pod.metadata.uid)
+  }
+
+  isOnDisk(id: string): boolean {
+    return this.#onDisk?.some(({ ids }) => ids.includes(id)) === true
+  }
+
+  podsOnDisk(): readonly string[] {
+    return this.#onDisk?.map(({ uid }) => uid) ?? []
+  }
+
+  removePodFiles(uid: string): void {
+    this.#ctx.tell(this.#ctx.port(podDiskPort), 'removePod', { uid })
   }
 
   orphans(known: ReadonlySet<string>): readonly string[] {
@@ -197,8 +216,13 @@ export abstract class ActorRuntime {
     }
   }
 
-  logOf(id: string): Ref<LogKeeper> {
-    return this.#address(id)
+  /** The disk has the log of a container whose actor is gone, or may be frozen. */
+  *openLog(id: string, options: LogOptions): Flow<Outcome<Source<Uint8Array>>> {
+    if (!this.#paused.has(id) || options.follow === true) {
+      const opened: Outcome<Source<Uint8Array>> = yield* open(this.#address(id), logTimeoutMs, 'logs', options)
+      if (opened.ok || (opened.error.code !== 'unreachable' && !this.#paused.has(id))) return opened
+    }
+    return yield* open(this.#ctx.port(podDiskPort), logTimeoutMs, 'readLog', { id, options })
   }
 
   #address(id: string): Ref<RunningContainer> {

@@ -1,8 +1,9 @@
 // runtime: how a kubelet talks to a container runtime that is an actor, and what such runtimes share.
 
 export { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-runtime.js'
-export { LogBuffer } from './log-buffer.js'
+export { LogBuffer, type LogLine, logBytesMax } from './log-buffer.js'
 export { LogStream } from './log-stream.js'
+export { LogWriter, type PodDiskProtocol, podDiskPort } from './pod-disk.js'
 export * from './protocol.js'
 export { RuncRuntime } from './runc-runtime.js'
 export { withMessage } from './termination-message.js'

@@ -49,7 +49,7 @@ export class LogBuffer {
     let rest = parts.pop() as string
     for (const part of parts) this.#pushCut(stream, part, atMs, true)
     while (rest.length >= lineBytesMax) {
-      this.#push({ atMs, stream, text: rest.slice(0, lineBytesMax), whole: false })
+      this.push({ atMs, stream, text: rest.slice(0, lineBytesMax), whole: false })
       rest = rest.slice(lineBytesMax)
     }
     this.#partial[stream] = rest
@@ -58,7 +58,7 @@ export class LogBuffer {
   /** The container is over: what it wrote last need not end in a newline. */
   finish(atMs: number): void {
     for (const stream of ['stdout', 'stderr'] as const) {
-      if (this.#partial[stream] !== '') this.#push({ atMs, stream, text: this.#partial[stream], whole: false })
+      if (this.#partial[stream] !== '') this.push({ atMs, stream, text: this.#partial[stream], whole: false })
       this.#partial[stream] = ''
     }
   }
@@ -86,13 +86,13 @@ export class LogBuffer {
   #pushCut(stream: 'stdout' | 'stderr', text: string, atMs: number, whole: boolean): void {
     let rest = text
     while (rest.length > lineBytesMax) {
-      this.#push({ atMs, stream, text: rest.slice(0, lineBytesMax), whole: false })
+      this.push({ atMs, stream, text: rest.slice(0, lineBytesMax), whole: false })
       rest = rest.slice(lineBytesMax)
     }
-    this.#push({ atMs, stream, text: rest, whole })
+    this.push({ atMs, stream, text: rest, whole })
   }
 
-  #push(line: LogLine): void {
+  push(line: LogLine): void {
     this.#lines.push(line)
     this.#bytes += line.text.length + overheadBytes
     this.#writtenBytes += line.text.length + lineHeadBytes

@@ -31,6 +31,8 @@ import { delay, type Flow, type Outcome } from '../../runtime/actor/index.js'
 
 export interface SimulatedRuntimeOptions {
   readonly startDelayMs: number // On the cluster's clock.
+  /** Present if the whole machine was down, so that no container is left. */
+  readonly boot?: 'restarted' | 'replaced' | undefined
   readonly exited: (report: ContainerReport) => void
   readonly pull: (image: string) => Pull
   /** Every other image with a valid name can be pulled. */
@@ -72,6 +74,7 @@ export class SimulatedRuntime implements ContainerRuntime {
         reports.push(known)
         continue
       }
+      if (this.#options.boot !== undefined) continue
       const init = pod.spec.containers.every(one => one.name !== name)
       const report: ContainerReport = {
         config: {
@@ -94,6 +97,10 @@ export class SimulatedRuntime implements ContainerRuntime {
       if (script !== undefined) this.#ctx.run(this.#play(report.config.id, { ...script, afterMs: Math.max(0, script.afterMs - passedMs) }))
     }
     return reports
+  }
+
+  isOnDisk(): boolean {
+    return this.#options.boot === 'restarted'
   }
 
   orphans(): readonly string[] {

@@ -20,7 +20,7 @@ import type {
 import { ask, type Context, delay, type Flow, type Later, type Ref, refuse, type Sink } from '../../runtime/actor/index.js'
 import { argvOf, type Heard, type Image, imageOf, isFlow, type ModuleImage, type Usage } from '../images/index.js'
 import { modulePort } from '../module/index.js'
-import { LogBuffer, LogStream, reportedConfig, withMessage } from '../runtime/index.js'
+import { LogBuffer, LogStream, LogWriter, reportedConfig, withMessage } from '../runtime/index.js'
 import { type ShellExit, type ShellFiles, shellPort } from '../shell/index.js'
 import { ContainerClient } from './client.js'
 import { Freezer } from './freezer.js'
@@ -50,6 +50,7 @@ const requestCpuMs = 1
 export class StandInContainer {
   readonly args: ContainerArgs
   readonly shell: ContainerShell
+  readonly logWriter: LogWriter
   readonly ports: ContainerPorts
   readonly programs: ContainerPrograms
   readonly client: ContainerClient
@@ -75,6 +76,7 @@ export class StandInContainer {
     const refs = { http: ctx.port(httpPort), grpc: ctx.port(grpcPort), sockets: ctx.port(socketsPort), shell: ctx.port(shellPort) }
     this.args = args
     this.#ctx = ctx
+    this.logWriter = new LogWriter(ctx, config, this.#log)
     this.#startedAtMs = ctx.clusterMs
     this.#image = imageOf(config.image, args.modules)
     this.#argv = argvOf(this.#image, config.command, config.args)

@@ -7,6 +7,7 @@ import { unreachable } from '../../runtime/std/index.js'
 import {
   type Act,
   type Answer,
+  bootAfter,
   type Conditions,
   FaultError,
   type FaultHost,
@@ -45,6 +46,7 @@ interface Manager {
 
 /** The part of a supervisor's protocol that is used here. */
 interface Supervisor {
+  setBoot(of: NonNullable<ReturnType<typeof bootAfter>>): void
   setFaults(of: { readonly address: string; readonly faults: unknown }): void
 }
 
@@ -136,6 +138,8 @@ export class SimulatedHost implements FaultHost {
   }
 
   perform(act: Act): Answer<string> {
+    const boot = bootAfter(act, this.#machines)
+    if (boot !== undefined) this.#options.client.tell(`${rootMachine}/${machineOf(boot.address)}` as Ref<Supervisor>, 'setBoot', boot)
     switch (act.act) {
       case 'kill':
         return this.#parts.kill(act)

@@ -146,6 +146,7 @@ export interface VolumeFiles {
   readonly group?: number // The pod's fsGroup: everything in it is that group's.
   readonly groupPolicy?: string // The pod's fsGroupChangePolicy.
   readonly lasts?: boolean // It is on the machine's disk until it is removed, and outlives its pods. `files` are only what it begins with.
+  readonly isOnPodDisk?: boolean // It is an emptyDir without a medium: it stays on the node's disk until its pod is removed.
   readonly bytesMax?: number // Writes over it fail with ENOSPC. A volume that lasts holds at least as much as one without a limit.
   readonly filesystem?: 'ext4' | 'tmpfs' | 'cgroup2' // What /proc/mounts calls it. Default: ext4, as a disk has it.
   readonly isHugePages?: boolean // The `medium` of an emptyDir.

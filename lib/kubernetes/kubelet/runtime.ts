@@ -6,7 +6,7 @@
 
 import type { ConversationRef } from '../../io/http/index.js'
 import type { SocketAddress, Transport } from '../../io/sockets/index.js'
-import type { Flow, Outcome, Ref, Stream } from '../../runtime/actor/index.js'
+import type { Flow, Outcome, Source, Stream } from '../../runtime/actor/index.js'
 import type { Written } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
 import type { BareConfig, ContainerConfig, ContainerResources, KeyPair, PodIdentity, SandboxConfig, VolumeFiles } from './runtime-config.js'
@@ -234,6 +234,14 @@ export interface ContainerRuntime {
   stopSandbox(uid: string): Flow<Outcome<void>>
   removeSandbox(uid: string): void
 
+  // The node's disk.
+  /** Whether the disk had a record of that container when the kubelet started. */
+  isOnDisk(id: string): boolean
+  /** The UIDs of the pods that had files then. Absent without the capability `programs`. */
+  podsOnDisk?(): readonly string[]
+  /** Removes a pod's logs and emptyDirs. */
+  removePodFiles?(uid: string): void
+
   // Images.
   /** Undefined: the node does not have it. */
   imageStatus(image: string): Flow<Pull | undefined>
@@ -267,8 +275,8 @@ export interface ContainerRuntime {
   exec(id: string, command: ExecCommand): Flow<Outcome<ExecResult>>
   /** Returns when the command has ended. */
   converse(id: string, talk: ContainerTalk): Flow<Outcome<TalkEnd>>
-  /** Says who keeps a container's log. Absent without the capability `programs`. */
-  logOf?(id: string): Ref<LogKeeper>
+  /** Absent without the capability `programs`. */
+  openLog?(id: string, options: LogOptions): Flow<Outcome<Source<Uint8Array>>>
   /** What containers are seen to do, by their ids. */
   works(ids: readonly string[]): Flow<ReadonlyMap<string, Work>>
 

@@ -8,6 +8,7 @@ import type { Test } from 'tap'
 import type { ContainerStatus, Event, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import type { RuntimeCapabilities } from '../../../lib/kubernetes/kubelet/index.js'
 import { TestCluster, until } from '../../e2e/cluster.js'
+import { isLong } from '../../long.js'
 
 export interface RuntimeUnderTest {
   readonly name: string
@@ -175,9 +176,48 @@ const cases: readonly Case[] = [
   ]
 ]
 
+/** The init container adds a character to a file in each volume, and the main container prints the files. */
+async function restartNode(t: Test, pod: TestPod, { name, capabilities }: RuntimeUnderTest): Promise<void> {
+  const { cluster } = pod
+  await cluster.kubectlOk('delete', 'pods', '--all', '--force')
+  const volumes = [
+    { name: 'disk', emptyDir: {} },
+    { name: 'host', hostPath: { path: '/kept' } },
+    { name: 'memory', emptyDir: { medium: 'Memory' } }
+  ]
+  const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }))
+  const initContainers = [{ name: 'init', image: pod.image, ...sh('for v in disk host memory; do printf x >>/$v/f; done'), volumeMounts }]
+  const main = { ...sh(`echo $(cat /disk/f),$(cat /host/f),$(cat /memory/f); ${idle}`), volumeMounts }
+  await pod.start(main, { volumes, initContainers, restartPolicy: 'OnFailure' })
+  const log = (...flags: string[]): Promise<string> =>
+    until('it has a log', async () => (await cluster.kubectlOk('logs', pod.name, ...flags)) || undefined)
+  const runtime = capabilities.programs ? [`kill worker-1/${name === 'runc' ? 'runc' : 'containers'}`] : []
+  const faults = ['kill worker-1', ...(isLong ? ['kill worker-1 --power', ...runtime, 'terminate worker-1 --for 1s'] : [])]
+  for (const [index, fault] of faults.entries()) {
+    const before = capabilities.programs ? await log() : ''
+    await cluster.kabukiOk('chaos', ...fault.split(' '))
+    const { lastState } = await pod.until(`restarts after ${fault}`, ({ restartCount, ready }) => restartCount === index + 1 && ready)
+    const isWiped = fault.startsWith('terminate')
+    t.equal(lastState?.terminated?.exitCode, isWiped || runtime.includes(fault) ? 137 : 255, fault)
+    t.equal((await cluster.get('pod', pod.name)).status.initContainerStatuses[0].restartCount, index + 1, 'the init container runs again')
+    if (!capabilities.programs) continue
+    const kept = 'x'.repeat(isWiped ? 1 : index + 2)
+    t.equal(await log(), `${kept},${kept},x\n`)
+    t.equal((await cluster.kubectl('logs', pod.name, '--previous')).stdout, isWiped ? '' : before)
+  }
+  if (!capabilities.programs) return
+  if (isLong) {
+    const before = await log()
+    await cluster.kabukiOk('chaos', 'shutdown', 'worker-1', '--for', '1s', '--wait')
+    t.equal(await log(), before, 'a pod that a shutdown ended keeps its log')
+  }
+  await cluster.kubectlOk('delete', 'pod', pod.name)
+  await until('the files of deleted pods are removed', async () => fs.readdirSync(`${cluster.dataDir}/disks/worker-1/pods`).length === 0)
+}
+
 export async function runtimeContract(t: Test, runtime: RuntimeUnderTest): Promise<void> {
   const { name, capabilities, busybox, server = sh(serve('8080')), env = {} } = runtime
-  const cluster = await TestCluster.up({ args: ['--runtime', name, '--nodes', '1'], env })
+  const cluster = await TestCluster.up({ args: ['--runtime', name, '--nodes', '1', ...(isLong ? ['--zones', 'a'] : [])], env })
   t.teardown(async () => {
     await cluster.end()
     cluster.remove()
@@ -198,4 +238,5 @@ export async function runtimeContract(t: Test, runtime: RuntimeUnderTest): Promi
     const [one, other] = await Promise.all(['survivor', 'newcomer'].map(name => cluster.get('pod', name)))
     t.not(one.status.podIP, other.status.podIP)
   })
+  await t.test('a restarted node keeps what is on its disk', t => restartNode(t, new TestPod(cluster, 'keeper', busybox), runtime))
 }

@@ -4,7 +4,7 @@
 import * as fs from 'node:fs'
 import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import { LastingDirectory, type VolumeFolders } from '../../directories/index.js'
+import { LastingDirectory, podFolderOf, type VolumeFolders } from '../../directories/index.js'
 import type { ProvidedPlace, ShellVolume } from '../../shell/index.js'
 import { confineLinks, confinementOf } from '../confined-links.js'
 import { type DirectoryNode, FileTree, type Inode, root, type Special, walk } from '../file-tree.js'
@@ -28,6 +28,7 @@ export interface VolumesMachine {
   /** The cluster has real containers too, which mount the same claims, hostPaths and folders. */
   readonly hasRealContainers?: boolean
   folders(): VolumeFolders
+  podsFolder(): string
   log(event: string, fields: Readonly<Record<string, unknown>>): void
 }
 
@@ -39,6 +40,7 @@ export class ShellVolumes {
   readonly #machine: VolumesMachine
   /** Those that are open on disk, with what was found then and nobody was told yet. */
   readonly #onDisk = new Map<string, OpenedVolume>()
+  readonly #emptyDirs = new Set<string>() // Those in their pod's folder, which the kubelet removes.
   readonly #moved = new Map<string, string>() // The directories of those that were in memory.
   readonly #busy = new Map<string, Promise<unknown>>()
 
@@ -53,13 +55,15 @@ export class ShellVolumes {
 
   /** Makes it, or puts other content into it. Rejects with why it cannot be used. Only a volume that lasts takes a while. */
   async set(volume: ShellVolume): Promise<Mount> {
-    const { name, folder, lasts = false, isOfOtherThread = false } = volume
+    const { name, folder, lasts = false, isOnPodDisk = false, isOfOtherThread = false } = volume
     if (!this.#mounts.has(name) && this.#mounts.size >= volumesMax) throw new Error('there are too many volumes')
     if (folder !== undefined) return this.#lent(volume, folder)
     if (lasts && this.#machine.hasRealContainers === true && volume.devices === undefined)
       return this.#queued(name, () => this.#shared(volume))
-    if (lasts && isOfOtherThread) return this.#lent(volume, this.#diskOf(name).directory)
-    return lasts ? this.#queued(name, () => this.#lasting(volume)) : this.#inMemory(volume)
+    if (isOnPodDisk) this.#emptyDirs.add(name)
+    if (!lasts && !isOnPodDisk) return this.#inMemory(volume)
+    if (isOfOtherThread) return this.#lent(volume, this.#diskOf(name).directory)
+    return this.#queued(name, () => this.#lasting(volume))
   }
 
   /** As `set`. What was found when it was read from disk is told once. */
@@ -77,9 +81,10 @@ export class ShellVolumes {
   async directoryOf(volume: ShellVolume, confinesLinks: boolean, scratch: string): Promise<string> {
     const { name, lasts = false } = volume
     const { tree } = await this.set(volume)
-    const directory = lasts
-      ? this.#diskOf(name).directory
-      : await this.#queued(name, async () => this.#moved.get(name) ?? this.#moveToDisk(volume, tree, scratch))
+    const directory =
+      lasts || this.#emptyDirs.has(name)
+        ? this.#diskOf(name).directory
+        : await this.#queued(name, async () => this.#moved.get(name) ?? this.#moveToDisk(volume, tree, scratch))
     if (confinesLinks) confineLinks(directory)
     return directory
   }
@@ -142,7 +147,9 @@ export class ShellVolumes {
   }
 
   #diskOf(name: string): VolumeDisk {
-    return new VolumeDisk(this.#machine.folders(), name)
+    if (!this.#emptyDirs.has(name)) return new VolumeDisk(this.#machine.folders(), name)
+    const pod = podFolderOf(this.#machine.podsFolder(), name.slice(0, name.indexOf('/')))
+    return new VolumeDisk({ volumes: `${pod}/volumes`, marks: `${pod}/marks` }, name)
   }
 
   /** What is done to the disk of one volume does not overlap. */
@@ -191,6 +198,11 @@ export class ShellVolumes {
 
   /** With all that is in it, unless its files are lent. */
   async remove(name: string): Promise<void> {
+    if (this.#emptyDirs.has(name))
+      return this.#queued(name, async () => {
+        this.#unmount(name)
+        this.#emptyDirs.delete(name)
+      })
     const moved = this.#moved.get(name)
     this.#moved.delete(name)
     if (moved !== undefined) {

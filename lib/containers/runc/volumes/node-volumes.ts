@@ -2,7 +2,7 @@
 //
 //   claims, hostPaths                          the machine's disk; they outlast the node
 //   hostPaths under --mount                    the host's directory (mounted-root.ts)
-//   emptyDir                                   the node's scratch folder; with `medium: Memory` a tmpfs is mounted there
+//   emptyDir                                   the pod's folder on that disk; with `medium: Memory` a tmpfs is mounted there
 //   ConfigMap, Secret, downward API, token     the node's tmpfs
 //   CSI, image, a device's files               where the driver or the image store has them
 //
@@ -17,6 +17,8 @@ import {
   giveToGroup,
   LastingDirectory,
   measureDirectory,
+  podFolderOf,
+  podsFolderOf,
   type Resolved,
   removeDirectory,
   unless,
@@ -55,12 +57,14 @@ const noDevices = 'block devices cannot be given to real containers: use volumeM
 export class NodeVolumes {
   readonly #node: VolumesNode
   readonly #folders: VolumeFolders
+  readonly #podsFolder: string
   readonly #mountedRoot: MountedRoot
   readonly #ids = idMapping()
   readonly #pods = new Map<string, PodState>()
 
   constructor(node: VolumesNode, { dataDir, machine }: { readonly dataDir: string; readonly machine: string }) {
     this.#node = node
+    this.#podsFolder = podsFolderOf(fs.realpathSync(dataDir), machine)
     this.#mountedRoot = new MountedRoot(node)
     this.#folders = volumeFolders(fs.realpathSync(dataDir), machine)
   }
@@ -164,8 +168,8 @@ export class NodeVolumes {
   }
 
   async #makeEmptyDir(folder: string, { filesystem, bytesMax, rootMode = 0o777 }: VolumeFiles): Promise<void> {
-    fs.mkdirSync(folder, { recursive: true })
-    fs.chmodSync(folder, rootMode)
+    // The folders above keep other users of the host from what containers write. An existing emptyDir keeps its mode.
+    if (fs.mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined) fs.chmodSync(folder, rootMode)
     const options = [`mode=${rootMode.toString(8)}`, ...(bytesMax === undefined ? [] : [`size=${bytesMax}`])]
     if (filesystem === 'tmpfs') await this.#node.run(['mount', '-n', '-t', 'tmpfs', '-o', options.join(), 'tmpfs', folder])
   }
@@ -254,7 +258,8 @@ export class NodeVolumes {
   }
 
   #emptyDirFolder(name: string): string {
-    return path.join(this.#node.scratchFolder, 'empty-dirs', name)
+    const [uid = '', volume = ''] = name.split('/')
+    return path.join(podFolderOf(this.#podsFolder, uid), 'empty-dirs', volume)
   }
 
   #containerFolder({ id, pod }: Pick<Container, 'id' | 'pod'>): string {

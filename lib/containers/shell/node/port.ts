@@ -20,7 +20,7 @@ import {
   refuse
 } from '../../../runtime/actor/index.js'
 import { type PortLoader, type PortServices, scratchIn } from '../../../runtime/threads/index.js'
-import { newRoot, provideSubPath, type RunFiles, ShellVolumes, volumeFolders } from '../../filesystem/index.js'
+import { newRoot, podsFolderOf, provideSubPath, type RunFiles, ShellVolumes, volumeFolders } from '../../filesystem/index.js'
 import {
   type CalledProgram,
   lastWordsBytesMax,
@@ -61,6 +61,7 @@ export const loadShell: PortLoader = async () => services => {
     nowMs: () => services.clusterMsOf(machine),
     hasRealContainers: hasOwnNetwork(),
     folders: () => volumeFolders(services.dataDir, machine),
+    podsFolder: () => podsFolderOf(services.dataDir, machine),
     log: (event, fields) => services.log(`${machine}/volumes`, event, fields)
   })
   return (owner, post) => {

@@ -1,8 +1,9 @@
 // Recovery: what a kubelet knows of a pod it finds when it starts: from the containers that are there and from the status in the
 // API. Pure.
 //
-// A container the status says is running, and which is not there, ended unseen: exit code 137, reason ContainerStatusUnknown, as
-// upstream. Where no container of the pod is left, its sandbox is gone too: init containers run again, as in a new pod.
+// A container that the status shows as running, but that is not there, ended unseen. If the node's disk has a record of it, it ended as
+// containerd reports after a reboot: code 255, reason Unknown. Otherwise it gets the kubelet's code 137 and ContainerStatusUnknown.
+// If no container of the pod is left, its sandbox is gone too, and its init containers run again.
 
 import { type Container, type ContainerStatus, isToRestart, type Pod } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
@@ -17,19 +18,25 @@ import {
 } from '../container-view.js'
 import type { ContainerExit, ContainerReport } from '../runtime.js'
 
-export function recovered(pod: Pod, reports: readonly ContainerReport[], nowMs: number): Map<string, ContainerView> {
+export function recovered(
+  pod: Pod,
+  reports: readonly ContainerReport[],
+  nowMs: number,
+  isOnDisk: (id: string) => boolean = () => false
+): Map<string, ContainerView> {
   const views = new Map<string, ContainerView>()
   const statuses = [
     ...(pod.status?.initContainerStatuses ?? []),
     ...(pod.status?.containerStatuses ?? []),
     ...(pod.status?.ephemeralContainerStatuses ?? [])
   ]
-  const anew = reports.length === 0 && pod.metadata.deletionTimestamp === undefined
   for (const { name } of containersOf(pod)) {
     const own = reports.filter(({ config }) => config.name === name).sort((a, b) => b.config.attempt - a.config.attempt)
     const status = statuses.find(one => one.name === name)
-    views.set(name, removed(own, status, nowMs) ?? (own.length > 0 ? fromReports(own, status) : fromStatus(pod, status, anew, nowMs)))
+    views.set(name, removed(own, status, nowMs) ?? (own.length > 0 ? fromReports(own, status) : fromStatus(status, nowMs, isOnDisk)))
   }
+  if (reports.length === 0 && pod.metadata.deletionTimestamp === undefined)
+    for (const [name, view] of inNewSandbox(pod, views)) views.set(name, view)
   return views
 }
 
@@ -40,7 +47,9 @@ export function inNewSandbox(pod: Pod, views: ReadonlyMap<string, ContainerView>
     return run !== undefined && !isAgain(pod, container, run.exitCode ?? 0)
   }
   if (pod.spec.restartPolicy === 'Never' || pod.spec.containers.every(isOver)) return []
-  return [...(pod.spec.initContainers ?? []), ...pod.spec.containers.filter(one => !isOver(one))].flatMap(({ name }) => {
+  // A pod with a completed regular container counts as initialized, so only its sidecars would start.
+  const inits = (pod.spec.initContainers ?? []).filter(one => isSidecar(one) || !pod.spec.containers.some(isOver))
+  return [...inits, ...pod.spec.containers.filter(one => !isOver(one))].flatMap(({ name }) => {
     const { run, restartCount = 0 } = views.get(name) ?? {}
     return run === undefined ? [] : [[name, { ...newContainerView, last: run, restartCount: restartCount + 1 }] as const]
   })
@@ -68,17 +77,20 @@ function fromReports(reports: readonly ContainerReport[], status: ContainerStatu
   }
 }
 
-function fromStatus(pod: Pod, status: ContainerStatus | undefined, anew: boolean, nowMs: number): ContainerView {
+function fromStatus(status: ContainerStatus | undefined, nowMs: number, isOnDisk: (id: string) => boolean): ContainerView {
   if (status === undefined) return newContainerView
   const { restartCount, state } = status
   const last = exitedRun(status.lastState, status, nowMs)
-  const run = exitedRun(state, status, nowMs) ?? (state?.waiting === undefined ? undefined : last)
-  if (run === undefined) return { ...newContainerView, restartCount }
-  const container = containersOf(pod).find(({ name }) => name === status.name)
-  // Where nothing is to be restarted, a lost container is a failed one.
-  if (!anew || container === undefined || !isAgain(pod, container, run.exitCode ?? 0))
-    return { ...newContainerView, run, last: run === last ? undefined : last, restartCount }
-  return { ...newContainerView, last: run, restartCount: restartCount + 1 }
+  const run = exitedRun(state, status, nowMs)
+  if (run !== undefined) {
+    const { message: _, ...unexplained } = run
+    const isRebooted = state?.running !== undefined && isOnDisk(run.id)
+    return { ...newContainerView, run: isRebooted ? { ...unexplained, exitCode: 255, reason: 'Unknown' } : run, last, restartCount }
+  }
+  // Such a container already waits in a new sandbox, and its restart has been counted.
+  if (state?.waiting?.reason === 'PodInitializing' || state?.waiting?.reason === 'ContainerCreating')
+    return { ...newContainerView, last, restartCount }
+  return { ...newContainerView, run: state?.waiting && last, restartCount }
 }
 
 function isAgain(pod: Pod, container: Container, exitCode: number): boolean {

@@ -36,8 +36,9 @@ export class Runtimes {
     )
   }
 
-  /** Removes the containers and sandboxes of pods that are not among these uids. */
+  /** Removes the files, containers and sandboxes of pods that are not among these uids. */
   removeOrphans(known: ReadonlySet<string>): void {
+    for (const uid of this.usual.podsOnDisk?.() ?? []) if (!known.has(uid)) this.usual.removePodFiles?.(uid)
     for (const runtime of this.all) {
       for (const id of runtime.orphans(known)) runtime.remove(id)
       for (const { pod } of runtime.sandboxes()) if (!known.has(pod.uid)) runtime.removeSandbox(pod.uid)

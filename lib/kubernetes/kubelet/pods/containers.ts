@@ -54,7 +54,7 @@ export class PodContainers {
     this.#owner = owner
     this.#probes = new PodProbes(host, owner)
     this.#stops = new ContainerStops(host, owner)
-    this.views = recovered(this.#pod, reports, this.#nowMs)
+    this.views = recovered(this.#pod, reports, this.#nowMs, id => host.runtime.isOnDisk(id))
     addRecords(this.#records, this.#pod)
   }
 

@@ -169,7 +169,6 @@ export class PodWorker {
 
   /** Its runtime's thread has ended, and with it all that ran there. */
   lost(reason: string): void {
-    if (!this.runtime.capabilities.namespaces) return this.containers.lost(reason)
     this.#syncing = true // No container is to start before the init containers have run again.
     this.containers.lost(reason)
     this.#sandbox.lost()
@@ -286,6 +285,7 @@ export class PodWorker {
     for (const run of this.#runs ?? []) run.cancel()
     this.containers.removeAll()
     this.#sandbox.remove()
+    this.runtime.removePodFiles?.(this.uid)
     this.#host.released(this.uid)
   }
 

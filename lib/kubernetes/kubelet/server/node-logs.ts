@@ -51,11 +51,11 @@ export const logs: Route = {
   serve(surroundings, { request, rest }) {
     const { workers, runtimes } = surroundings
     const runtime = runtimes.usual // All runtimes of a node give their containers addresses of one form.
-    const files = logFiles(runtime.logOf === undefined ? [] : workers.values())
+    const files = logFiles(runtime.openLog === undefined ? [] : workers.values())
     const path = rest.join('/')
     const run = files.get(path)
-    const log = run === undefined ? undefined : runtime.logOf?.(run)
-    if (log !== undefined) return sendLog(surroundings, request.id, log, { asFile: true })
+    const log = run === undefined ? undefined : runtime.openLog?.(run, { asFile: true })
+    if (log !== undefined) return sendLog(surroundings, request.id, log)
     const names = namesIn(files, path === '' ? '' : `${path}/`)
     if (names === undefined) return refused(404, '404 page not found\n')
     // Its links lead on from the directory itself.

@@ -1,12 +1,11 @@
 // Pod routes: the pods of the node as their kubelet has them, and the logs of their containers.
 
-import { ask, type Flow, open, type Ref } from '../../../runtime/actor/index.js'
+import { ask, type Flow, type Outcome, type Source } from '../../../runtime/actor/index.js'
 import { logRun } from '../containers/log-run.js'
-import type { LogKeeper, LogOptions } from '../runtime.js'
+import type { LogOptions } from '../runtime.js'
 import { findPod } from './commands.js'
 import { type KubeletAnswer, type KubeletSurroundings, type Route, refused } from './route.js'
 
-const openTimeoutMs = 5_000
 const writeTimeoutMs = 60_000
 
 const podList = (name: string, isShown: (phase: string | undefined) => boolean): Route => ({
@@ -29,10 +28,10 @@ export const containerLogs: Route = {
     const worker = findPod(surroundings, rest.slice(0, -1))
     if ('status' in worker) return worker
     const { runtime } = worker
-    if (runtime.logOf === undefined) return refused(400, 'simulated containers write no log')
+    if (runtime.openLog === undefined) return refused(400, 'simulated containers write no log')
     const run = logRun(worker.pod, container, worker.view(container), query.get('previous')?.[0] === 'true')
     if ('fault' in run) return refused(400, run.fault)
-    return sendLog(surroundings, id, runtime.logOf(run.id), optionsOf(query))
+    return sendLog(surroundings, id, runtime.openLog(run.id, optionsOf(query)))
   }
 }
 
@@ -40,10 +39,9 @@ export const containerLogs: Route = {
 export function* sendLog(
   { ctx, http }: KubeletSurroundings,
   id: number,
-  log: Ref<LogKeeper>,
-  options: LogOptions
+  opening: Flow<Outcome<Source<Uint8Array>>>
 ): Flow<KubeletAnswer | undefined> {
-  const opened = yield* open(log, openTimeoutMs, 'logs', options)
+  const opened = yield* opening
   if (!opened.ok) return refused(500, opened.error.detail)
   ctx.tell(http, 'begin', { id, status: 200, headers: { 'content-type': 'text/plain' } })
   try {

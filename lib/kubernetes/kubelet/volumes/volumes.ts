@@ -192,6 +192,7 @@ export function podVolumes(pod: Pod, sources: VolumeSources, facts: DownwardFact
       ...given,
       ...(isInMemory(volume) && { filesystem: 'tmpfs', rootMode: 0o1777 }),
       ...(volume.emptyDir?.medium?.startsWith('HugePages') === true && { isHugePages: true }),
+      ...(volume.emptyDir !== undefined && !volume.emptyDir.medium && { isOnPodDisk: true }),
       ...limitOf(volume)
     })
   }

@@ -1,0 +1,8 @@
+// Where a node keeps the logs and emptyDirs of its pods (docs/reference/volumes.md).
+
+import * as path from 'node:path'
+
+export const podsFolderOf = (dataDir: string, machine: string): string => path.join(dataDir, 'disks', machine, 'pods')
+
+/** Whatever the UID contains, the result is a direct child of `pods`. */
+export const podFolderOf = (pods: string, uid: string): string => path.join(pods, uid.replace(/[^\w-]/g, '_') || '_')
