@@ -262,7 +262,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/proof/experiment': {
     imports: [...of('runtime', 'std'), ...of('kubernetes', 'gates object yaml health client'), 'lib/faults', ...of('proof', 'junit probe')],
-    types: ['lib/runtime/trace']
+    types: ['lib/plan', 'lib/runtime/trace']
   },
   'lib/proof/explore': {
     imports: ['lib/runtime/std', 'lib/runtime/trace', 'lib/proof/junit', 'lib/kubernetes/object'],

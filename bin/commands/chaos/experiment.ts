@@ -13,6 +13,8 @@ import {
   readExperiment,
   refuseCommands,
   refusedReport,
+  refuseHostAccess,
+  refuseUnsimulated,
   reportLines,
   seedDefault
 } from '../../../lib/proof/experiment/index.js'
@@ -24,10 +26,12 @@ import { Progress } from '../../progress.js'
 import { textOf } from '../../settings/file-text.js'
 import type { CommandOptions } from '../call.js'
 import { downloadTrace } from '../trace.js'
-import { findTarget, startTarget } from './target.js'
+import { startOwnCluster, validateCluster } from './experiment-cluster.js'
+import { findTarget } from './target.js'
 
 export interface ExperimentOptions extends CommandOptions {
   readonly seed?: number
+  readonly allowHostAccess?: boolean
   readonly sim?: boolean
   readonly junit?: string
   readonly trace?: string
@@ -94,6 +98,8 @@ function limitedText(file: string): string {
 
 async function inSimulator(experiment: Experiment, { trace }: ExperimentOptions, setting: Setting): Promise<Report> {
   refuseCommands(experiment)
+  refuseUnsimulated(experiment, 'command')
+  await validateCluster(experiment)
   const { runInSimulator } = await loadSimulatedExperiment()
   const title = `kabuki chaos run ${experiment.file} --sim --seed ${setting.seed}`
   const file = trace === undefined ? undefined : new TraceFile(trace, title)
@@ -104,10 +110,15 @@ async function inSimulator(experiment: Experiment, { trace }: ExperimentOptions,
   }
 }
 
-async function onThreads(experiment: Experiment, { dataDir, trace }: ExperimentOptions, setting: Setting): Promise<Report> {
+async function onThreads(
+  experiment: Experiment,
+  { dataDir, trace, allowHostAccess }: ExperimentOptions,
+  setting: Setting
+): Promise<Report> {
   const { seed, signal } = setting
-  const own = { ...experiment.cluster, seed, signal, ...(trace !== undefined && { pagePort: pagePortFirst }) }
-  const target = experiment.cluster === undefined ? await findTarget(dataDir, own) : await startTarget(own)
+  if (allowHostAccess !== true) refuseHostAccess(experiment, 'if you trust the file, pass --allow-host-access')
+  const own = { seed, signal, ...(trace !== undefined && { pagePort: pagePortFirst }) }
+  const target = experiment.cluster === undefined ? await findTarget(dataDir, own) : await startOwnCluster(experiment, own)
   const control = (method: string, params: object): Promise<unknown> => target.call({ method, params })
   try {
     // The dashboard's server starts recording when it is first requested.

@@ -42,6 +42,7 @@ export const define = (command: Command): void =>
     )
     .option('--history <directory>', 'where to save the request history; default: saved only if a guarantee is violated', filePath)
     .option('--sim', 'run the experiment in the simulator, where the same seed gives the same run')
+    .option('--allow-host-access', 'let the experiment’s `cluster` use this machine’s files and ports, and outside addresses')
     .option('--junit <file>', 'write the experiment’s report as JUnit XML', filePath)
     .option('--trace <file>', 'write the experiment’s trace for `kabuki playground`; a .gz file is compressed', filePath)
     .addOption(dataDir())
@@ -49,12 +50,13 @@ export const define = (command: Command): void =>
     .action((file: string | undefined, options: ChaosRunOptions & ExperimentOptions) => run(command, file, options))
 
 const ofDrawn = ['for', 'check', 'faults', 'probe', 'history']
-const ofExperiments = ['sim', 'junit', 'trace']
+const ofExperiments = ['sim', 'junit', 'trace', 'allowHostAccess']
 
 async function run(command: Command, file: string | undefined, options: ChaosRunOptions & ExperimentOptions): Promise<void> {
   const astray = (file === undefined ? ofExperiments : ofDrawn).find(name => command.getOptionValueSource(name) === 'cli')
   if (astray === undefined) return file === undefined ? chaosRun(options) : (await import('./experiment.js')).runExperiment(file, options)
   process.exitCode = 2
-  if (file === undefined) throw new Error(`--${astray} only applies to an experiment: pass an experiment file`)
+  if (file === undefined)
+    throw new Error(`--${astray.replace(/[A-Z]/g, '-$&').toLowerCase()} only applies to an experiment: pass an experiment file`)
   throw new Error(`--${astray} cannot be used with an experiment file, which defines its own faults and checks`)
 }

@@ -7,11 +7,17 @@ import { writeError } from '../../output.js'
 
 const controlTimeoutMs = 60_000 // Advancing the clock can be slow.
 
+/** A cluster in another process. */
+export const targetAt = (dataDir: string, stop: Target['stop']): Target => ({
+  call: call => callControl(controlSocketPath(dataDir), call, controlTimeoutMs),
+  stop
+})
+
 export async function findTarget(dataDir: string, options: ClusterOptions): Promise<Target> {
   const socket = controlSocketPath(dataDir)
   try {
     await callControl(socket, { method: 'ready', params: {} }, controlTimeoutMs)
-    return { call: call => callControl(socket, call, controlTimeoutMs), stop: async () => undefined }
+    return targetAt(dataDir, async () => undefined)
   } catch (error) {
     if (!(error instanceof NotRunning)) throw error
   }

@@ -1,8 +1,8 @@
 // An experiment as validated plain data: a cluster, the steps to run, and what must hold (docs/reference/experiments.md).
 
 import type { Fault } from '../../faults/index.js'
-import type { KubernetesVersion } from '../../kubernetes/gates/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
+import type { ClusterShape } from '../../plan/index.js'
 import type { Probe, percentiles } from '../probe/index.js'
 import type { Condition, ObjectName } from './condition.js'
 
@@ -24,15 +24,9 @@ export interface Experiment {
   lineOf(path: string): number
 }
 
-export interface Shape {
-  readonly kubernetesVersion?: KubernetesVersion
-  readonly nodes?: number
-  readonly zones?: readonly string[]
-  readonly stores?: number
-  readonly apiservers?: number
-  readonly controllerManagers?: number
-  readonly schedulers?: number
-  readonly nodeGraceMs?: number
+/** The options that the file gives. It can also have those of cluster-options.ts that only the command reads, such as `crds`. */
+export interface Shape extends Partial<ClusterShape> {
+  readonly seed?: number
 }
 
 /** An element of the file: its path, such as `steps[2].together[0]`, and its name in the report. */

@@ -4,6 +4,7 @@
 
 import { isMap } from '../../kubernetes/object/index.js'
 import { getOwn } from '../../runtime/std/index.js'
+import { refuseHostAccess } from './cluster-reader.js'
 import { type Experiment, ExperimentError } from './experiment.js'
 import { readExperiment } from './reader.js'
 import type { Check, Report } from './report.js'
@@ -40,5 +41,6 @@ export function readGiven(given: unknown): Experiment {
     throw new Error(`the dashboard cannot read files: write the objects of ${name} inline, or use \`kabuki chaos run\``)
   })
   refuseCommands(experiment, 'the dashboard cannot run programs: use the steps apply, patch, delete and drain, or `kabuki chaos run`')
+  refuseHostAccess(experiment, 'the dashboard does not allow that, so use `kabuki chaos run`')
   return experiment
 }

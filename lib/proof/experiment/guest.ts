@@ -2,8 +2,10 @@
 //
 // Guarantee: it replaces no existing object, and deletes the objects that it applied. It does not undo clock changes.
 
+import { isEqual } from '../../kubernetes/object/index.js'
+import type { ClusterShape } from '../../plan/index.js'
 import type { Judgement, ObjectName } from './condition.js'
-import { type Experiment, ExperimentError, type Manifest, problemAt, type Shape, singlesOf } from './experiment.js'
+import { type Experiment, ExperimentError, type Manifest, problemAt, singlesOf } from './experiment.js'
 import { Obstacle, type Task } from './host.js'
 import { type Objects, whyOf } from './objects.js'
 import type { Crew } from './preparation.js'
@@ -12,12 +14,17 @@ const deleteMs = 30_000
 const fields = ['kubernetesVersion', 'nodes', 'zones', 'stores', 'apiservers', 'controllerManagers', 'schedulers', 'nodeGraceMs'] as const
 
 /** Throws an ExperimentError if the cluster lacks what `cluster` names. More nodes will do. `usual` has the defaults of `kabuki up`. */
-export function asGuest(experiment: Experiment, actual: Required<Shape>, usual: Required<Shape>): Experiment {
+export function asGuest(experiment: Experiment, actual: ClusterShape, usual: ClusterShape): Experiment {
   const { cluster } = experiment
   if (cluster === undefined) return experiment
+  for (const [name, value] of Object.entries(cluster)) {
+    if (name === 'seed' || fields.some(field => field === name) || isEqual(value, actual[name as keyof ClusterShape])) continue
+    const why = 'the dashboard cannot apply it to this cluster: use `kabuki chaos run`'
+    throw new ExperimentError(problemAt(experiment, `cluster.${name}`, why))
+  }
   const wanted = { ...usual, ...cluster }
   const differing = fields.filter(field => String(wanted[field]) !== String(actual[field]))
-  const isNeeded = (field: keyof Shape): boolean =>
+  const isNeeded = (field: (typeof fields)[number]): boolean =>
     field === 'nodes' ? actual.nodes < (cluster.nodes ?? 0) : String(cluster[field] ?? '') !== ''
   const needed = differing.filter(isNeeded)
   if (needed.length > 0) {
@@ -29,8 +36,8 @@ export function asGuest(experiment: Experiment, actual: Required<Shape>, usual: 
   return { ...experiment, guestNote: `It ran here instead of in a cluster of its own.${difference}` }
 }
 
-function flagsOf(shape: Required<Shape>, named: readonly (keyof Shape)[]): string[] {
-  const flagOf = (field: keyof Shape): string => {
+function flagsOf(shape: ClusterShape, named: readonly (typeof fields)[number][]): string[] {
+  const flagOf = (field: (typeof fields)[number]): string => {
     if (field === 'nodeGraceMs') return `--node-grace ${shape[field] / 1000}s`
     return String(shape[field]) === '' ? `no ${field}` : `--${field.replace(/[A-Z]/, '-$&').toLowerCase()} ${shape[field]}`
   }

@@ -2,24 +2,16 @@
 //
 // Guarantee: no field is silently ignored. Everything that needs no cluster is validated here, and each error has a line and a path.
 
-import { parseVersion } from '../../kubernetes/gates/index.js'
 import { Fields, isMap } from '../../kubernetes/object/index.js'
 import { linesOfPaths, readSettings } from '../../kubernetes/yaml/index.js'
+import { readCluster } from './cluster-reader.js'
 import { readCondition } from './condition.js'
-import { type Claim, claimsMax, type Experiment, ExperimentError, probesMax, type Shape, withinMsDefault } from './experiment.js'
+import { type Claim, claimsMax, type Experiment, ExperimentError, probesMax, withinMsDefault } from './experiment.js'
 import { readBoundProbe } from './probe-reader.js'
 import { type Load, StepReader } from './step-reader.js'
 import { durationOf, listOf } from './values.js'
 
 const problemsShownMax = 10
-const nodesMax = 100
-const counts = {
-  nodes: { min: 0, max: nodesMax },
-  stores: { min: 1, max: 7 },
-  apiservers: { min: 1, max: 3 },
-  controllerManagers: { min: 1, max: 3 },
-  schedulers: { min: 1, max: 3 }
-}
 
 /** YAML's own words for these name nothing that one can see in the line. */
 const usualCauses = [
@@ -34,12 +26,14 @@ export function readExperiment(file: string, text: string, load: Load): Experime
   const lines = linesOfPaths(text)
   const lineOf = (path: string): number => nearestLine(lines, path)
   const reader = new StepReader(load)
+  const cluster = fields.has('cluster') ? readCluster(fields.map('cluster')) : undefined
+  if (cluster?.seed !== undefined && fields.has('seed')) fields.fault('seed', 'is also set in `cluster`: remove one')
   const experiment: Experiment = {
     file,
     question: fields.text('question').trim(),
     answer: fields.text('answer').trim(),
-    seed: fields.has('seed') ? fields.whole('seed', 0, { min: 0, max: 2 ** 32 - 1 }) : undefined,
-    cluster: fields.has('cluster') ? readShape(fields.map('cluster')) : undefined,
+    seed: fields.has('seed') ? fields.whole('seed', 0, { min: 0, max: 2 ** 32 - 1 }) : cluster?.seed,
+    cluster,
     manifests: reader.manifests(fields, 'manifests'),
     probes: listOf(fields, 'probes', probesMax).map(readBoundProbe),
     always: listOf(fields, 'always', claimsMax).map(readClaim),
@@ -81,29 +75,6 @@ function nearestLine(lines: ReadonlyMap<string, number>, text: string): number {
     if (line !== undefined) return line
   }
   return 1
-}
-
-function readShape(fields: Fields): Shape {
-  const given = Object.entries(counts).filter(([name]) => fields.has(name))
-  const shape = Object.fromEntries(given.map(([name, range]) => [name, fields.whole(name, range.min, range)]))
-  const zones = fields.texts('zones')
-  if (!zones.every(zone => /^[a-z0-9]([\w.-]{0,61}[a-z0-9])?$/i.test(zone))) fields.fault('zones', 'must be names of letters and digits')
-  if (Number(shape.stores) % 2 === 0) fields.fault('stores', 'must be an odd number')
-  const nodeGraceMs = durationOf(fields, 'nodeGrace', 1_000)
-  const version = readVersion(fields)
-  fields.endWithChoices()
-  return { ...shape, ...version, zones, ...(nodeGraceMs !== undefined && { nodeGraceMs }) }
-}
-
-/** YAML reads an unquoted 1.36 as a number. */
-function readVersion(fields: Fields): Pick<Shape, 'kubernetesVersion'> {
-  const given = fields.raw('kubernetesVersion')
-  try {
-    return given === undefined ? {} : { kubernetesVersion: parseVersion(given) }
-  } catch (error) {
-    fields.fault('kubernetesVersion', (error as Error).message)
-    return {}
-  }
 }
 
 function readClaim(fields: Fields): Claim {

@@ -1,7 +1,7 @@
 // Runs `kabuki chaos run --sim` in a browser worker. The report and the trace hash are the same as in a terminal.
 
 import type { FromExperiment, ToExperiment, WorkerScope } from '../../page/playground/index.js'
-import { readGiven, seedDefault } from '../../proof/experiment/index.js'
+import { readGiven, refuseUnsimulated, seedDefault } from '../../proof/experiment/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { playExperiment } from '../experiment/index.js'
 import { loadCast } from './world-cast.js'
@@ -10,6 +10,7 @@ const scope = self as unknown as WorkerScope<ToExperiment, FromExperiment>
 
 async function run({ given, isRecorded }: ToExperiment): Promise<void> {
   const experiment = readGiven(given)
+  refuseUnsimulated(experiment, 'browser')
   const { file, seed = seedDefault } = experiment
   const records: TraceRecord[] = []
   const record = isRecorded ? (one: TraceRecord): void => void records.push(one) : undefined

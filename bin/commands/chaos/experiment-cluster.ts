@@ -1,0 +1,61 @@
+// Validates and starts the cluster that an experiment describes, with the same code as `startCluster`.
+
+import * as path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { ClusterOptions } from '../../../lib/cluster/index.js'
+import { defaultShape } from '../../../lib/plan/index.js'
+import type { Target } from '../../../lib/proof/chaos-run/index.js'
+import { type ClusterOptionName, type Experiment, ExperimentError, problemAt } from '../../../lib/proof/experiment/index.js'
+import { type StartOptions, startCluster } from '../../../lib/testing/index.js'
+import { failureText } from '../../output.js'
+import { readStartOptions } from '../up/start-options.js'
+import { startTarget, targetAt } from './target.js'
+
+/** This fails to compile if an option of `startCluster` has no row in lib/proof/experiment/cluster-options.ts. */
+type FileOptions<Names extends ClusterOptionName = keyof StartOptions> = Pick<StartOptions, Names & keyof StartOptions>
+
+/** Throws an ExperimentError if the options are invalid. */
+export async function validateCluster(experiment: Experiment): Promise<ClusterOptions> {
+  try {
+    const { crds: _, ...options } = startOptionsOf(experiment)
+    return await readStartOptions(options)
+  } catch (error) {
+    throw new ExperimentError(problemAt(experiment, 'cluster', failureText(error)))
+  }
+}
+
+export async function startOwnCluster(
+  experiment: Experiment,
+  { signal, seed, ...page }: { readonly signal: AbortSignal; readonly seed: number; readonly pagePort?: number }
+): Promise<Target> {
+  const validated = await validateCluster(experiment)
+  const options = startOptionsOf(experiment)
+  // Real containers need a process in its own namespaces, and `startCluster` installs definitions and programs.
+  const needsProcess = validated.runtime === 'runc' || options.crds !== undefined || options.images !== undefined
+  if (!needsProcess) return startTarget({ ...page, ...validated, seed, signal })
+  const cluster = await startCluster({ ...page, ...options, seed })
+  return targetAt(cluster.dataDir, () => cluster.stop())
+}
+
+/** The defaults are those of `kabuki up`, and paths are relative to the experiment. */
+function startOptionsOf({ file, cluster }: Experiment): StartOptions {
+  const given: FileOptions = cluster ?? {}
+  const resolve = (relative: string): string => path.resolve(path.dirname(file), relative)
+  const withUrl = <T extends { readonly url: string }>(one: T): T =>
+    URL.canParse(one.url) ? one : { ...one, url: pathToFileURL(resolve(one.url)).href }
+  const { crds, dataDir, podManifests, kubeletRoot, mounts, images, schedulerPlugins } = given
+  const { nodes, stores, historyMs } = defaultShape
+  return {
+    nodes,
+    historyMs,
+    ...(given.etcd === undefined && { stores }),
+    ...given,
+    ...(crds && { crds: [crds].flat().map(resolve) }),
+    ...(dataDir && { dataDir: resolve(dataDir) }),
+    ...(podManifests && { podManifests: resolve(podManifests) }),
+    ...(kubeletRoot && { kubeletRoot: resolve(kubeletRoot) }),
+    ...(mounts && { mounts: mounts.map(mount => String(mount).replace(/^[^:]+/, resolve)) }),
+    ...(images && { images: images.map(image => ('command' in image ? { ...image, cwd: resolve(image.cwd ?? '.') } : withUrl(image))) }),
+    ...(schedulerPlugins && { schedulerPlugins: schedulerPlugins.map(withUrl) })
+  }
+}

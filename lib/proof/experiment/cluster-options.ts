@@ -1,0 +1,83 @@
+// The options of `startCluster`, as an experiment's `cluster` accepts them. The build fails if an option has no row here.
+
+import { isMap } from '../../kubernetes/object/index.js'
+
+export interface ClusterOption {
+  /** A list of words gives the choices. Anything beyond the type is validated as for `startCluster`. */
+  readonly type: 'flag' | 'number' | 'text' | 'list' | 'paths' | 'map' | 'version' | Range | readonly string[]
+  /**
+   * Absent: the simulator rejects it. `validated`: it honours the option once the command has validated it, which a browser cannot do.
+   * `only`: it honours this value alone.
+   */
+  readonly simulator?: 'always' | 'validated' | { readonly only: string }
+  /** How the option reaches beyond the cluster. It then needs the consent of the person who runs the file. */
+  readonly hostAccess?: string | ((value: unknown) => string | undefined)
+}
+
+interface Range {
+  readonly min: number
+  readonly max: number
+}
+
+const amount = { min: 0, max: Number.MAX_SAFE_INTEGER }
+const port = { min: 0, max: 65_535 }
+const threads = { type: ['each', 'one'], simulator: 'always' } as const
+const [files, code, listens] = ['uses files of this machine', 'runs code on this machine', 'opens a port on this machine']
+const [connects, admits] = ['connects to an outside address', 'lets other users of this machine into the cluster']
+
+export const clusterOptions = {
+  kubernetesVersion: { type: 'version', simulator: 'always' },
+  nodes: { type: { min: 0, max: 100 }, simulator: 'always' },
+  zones: { type: 'list', simulator: 'always' },
+  stores: { type: { min: 1, max: 7 }, simulator: 'always' },
+  apiservers: { type: { min: 1, max: 3 }, simulator: 'always' },
+  controllerManagers: { type: { min: 0, max: 3 }, simulator: 'always' },
+  schedulers: { type: { min: 0, max: 3 }, simulator: 'always' },
+  nodeGraceMs: { type: { min: 1_000, max: 3_600_000 }, simulator: 'always' },
+  podDelayMs: { type: amount, simulator: 'always' },
+  historyMs: { type: amount, simulator: 'always' },
+  proxyMode: { type: ['userspace', 'iptables', 'ipvs-rr', 'ipvs-lc', 'ipvs-dh', 'ipvs-sh'], simulator: 'always' },
+  seed: { type: { min: 0, max: 2 ** 32 - 1 }, simulator: 'always' },
+  threads,
+  nodeThreads: threads,
+  controllerThreads: threads,
+  runtime: { type: ['stand-in', 'simulated', 'runc'], simulator: { only: 'simulated' } },
+  unknownImages: { type: ['fail', 'simulate'], simulator: { only: 'simulate' } },
+  controllers: { type: 'list', simulator: 'validated' },
+  featureGates: { type: 'map', simulator: 'validated' },
+  runtimeConfig: { type: 'map', simulator: 'validated' },
+  admissionPlugins: { type: 'list', simulator: 'validated' },
+  disabledAdmissionPlugins: { type: 'list', simulator: 'validated' },
+  storeQuotaBytes: { type: amount, simulator: 'validated' },
+  schedulerConfiguration: {
+    type: 'map',
+    simulator: 'validated',
+    hostAccess: value => (isMap(value) && value.extenders !== undefined ? connects : undefined)
+  },
+  serviceCidr: { type: 'text' },
+  loopbackPods: { type: 'flag' },
+  threadMemoryBytes: { type: amount },
+  timeScale: { type: 'number' },
+  crds: { type: 'paths' },
+  manifestUrlHeaders: { type: 'list' },
+  mounts: { type: 'list', hostAccess: files },
+  podManifests: { type: 'text', hostAccess: files },
+  kubeletRoot: { type: 'text', hostAccess: files },
+  dataDir: { type: 'text', hostAccess: files },
+  images: { type: 'list', hostAccess: code },
+  schedulerPlugins: { type: 'list', hostAccess: code },
+  port: { type: port, hostAccess: listens },
+  pagePort: { type: port, hostAccess: listens },
+  etcdPort: { type: port, hostAccess: listens },
+  advertiseAddress: { type: 'text', hostAccess: 'opens the cluster to other machines' },
+  allowHostPorts: { type: 'list', hostAccess: 'lets pods reach ports of this machine' },
+  etcd: { type: 'map', hostAccess: connects },
+  manifestUrl: { type: 'text', hostAccess: connects },
+  etcdInsecure: { type: 'flag', hostAccess: admits },
+  allowsAll: { type: 'flag', hostAccess: admits },
+  listedTokens: { type: 'list', hostAccess: admits },
+  settings: { type: 'map', hostAccess: 'can name files and outside addresses' },
+  flags: { type: 'list', hostAccess: 'can name files and outside addresses' }
+} as const satisfies Readonly<Record<string, ClusterOption>>
+
+export type ClusterOptionName = keyof typeof clusterOptions
