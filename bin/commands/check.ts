@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import {
   checkHistory,
+  countViolations,
   type Decoded,
   encodeApiHistory,
   encodeAuthHistory,
@@ -109,7 +110,7 @@ const sizeOf = (decoded: Decoded): { operations: number; watches: number } => ({
 
 function json(decoded: Decoded, { verdict, violations, unknown }: HistoryVerdict, shrunk: Decoded | undefined): string {
   const smallest = shrunk === undefined ? undefined : linesOf(shrunk).map(line => JSON.parse(line) as unknown)
-  return `${JSON.stringify({ verdict, ...sizeOf(decoded), violations, unknown, smallest }, null, 2)}\n`
+  return `${JSON.stringify({ verdict, ...sizeOf(decoded), violationCount: countViolations(violations), violations, unknown, smallest }, null, 2)}\n`
 }
 
 function text(decoded: Decoded, { verdict, violations, unknown }: HistoryVerdict, shrunk: Decoded | undefined): string {

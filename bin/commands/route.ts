@@ -33,7 +33,8 @@ function textOf(target: string, { proxies, silent, hasKernelRules }: Route): str
   }
   for (const [text, nodes] of views) lines.push(...(views.size > 1 ? [`seen from ${nodes.join(', ')}`] : []), text)
   const latest = known.flatMap(({ node, decisions }) => decisions.map(decision => ({ node, ...decision }))).sort((a, b) => a.atMs - b.atMs)
-  if (latest.length > 0) lines.push('latest connections')
+  if (latest.length > 0)
+    lines.push(`latest connections${latest.length > latestShown ? ` (${latestShown} of ${latest.length} recorded)` : ''}`)
   for (const { atMs, client, node, to, why } of latest.slice(-latestShown)) {
     const time = new Date(atMs).toISOString().slice(11, 19)
     lines.push(`  ${time}  ${client} via ${node} -> ${to}: ${why}`)

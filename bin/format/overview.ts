@@ -4,7 +4,7 @@ import { dataDirDefault, kabukiCommand } from '../../lib/cluster/index.js'
 import { warningLines } from '../../lib/faults/index.js'
 import { type ActorLine, type ClusterStatus, type JudgedStatus, type Problem, versionHint } from '../../lib/kubernetes/health/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
-import { counted, fitted, folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
+import { counted, firstLines, fitted, folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
 import { renderForeignNodes } from './foreign-nodes.js'
 
 const labelWidth = 13
@@ -30,7 +30,7 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
     ['kubeconfig', [kubeconfig]],
     ['cluster time', [timeScale === 1 ? clusterTime : `${clusterTime}, at ${timeScale} times real time`]],
     ['dns', status.actors.filter(({ actor }) => actor === 'dns').flatMap(dnsWords)],
-    ['moved ports', movedIn(status)],
+    ['moved ports', [...firstLines(movedIn(status), movedShownMax)]],
     ['leaders', Object.entries(leaders).map(([component, address]) => `${component} ${machineOf(address)}`)]
   ]
   return [
@@ -56,8 +56,9 @@ const dnsWords = ({ state, onDemand, restarts }: ActorLine): string[] =>
     : [state === 'held' ? 'held down' : state, ...(restarts === 0 ? [] : [`restarted ${times(restarts)}`])]
 
 /** The host ports that replace pod and service ports for programs on this machine. */
-const movedIn = ({ actors }: ClusterStatus): string[] =>
-  [...new Set(actors.flatMap(({ moved }) => (typeof moved === 'string' && moved !== '' ? moved.split(', ') : [])))].slice(0, movedShownMax)
+const movedIn = ({ actors }: ClusterStatus): string[] => [
+  ...new Set(actors.flatMap(({ moved }) => (typeof moved === 'string' && moved !== '' ? moved.split(', ') : [])))
+]
 
 const nameIn = (address: string): string => address.slice(address.indexOf('/') + 1)
 

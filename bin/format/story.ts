@@ -2,7 +2,7 @@
 
 import type { FaultAccount, Problem, Sentence } from '../../lib/page/views/index.js'
 import { brief, duration } from '../../lib/page/views/index.js'
-import { folded, printableLine } from '../../lib/runtime/std/index.js'
+import { firstLines, folded, printableLine } from '../../lib/runtime/std/index.js'
 
 const timeWidth = 10
 const widthDefault = 80
@@ -51,8 +51,13 @@ export function verdictLines({ fromUs, untilUs, wellUs, problems, earlierProblem
   const before = earlierProblems.length === 0 ? [] : ['problems that began before the fault:', ...problemLines(earlierProblems)]
   if (wellUs !== undefined)
     return [wellUs === fromUs ? 'the cluster stayed healthy' : `recovered after ${duration(wellUs - fromUs)}`, ...before]
-  const lasting = inForce.slice(0, problemsShownMax).map(id => `  ${id} is still active: \`kabuki chaos heal ${id}\` ends it`)
-  return [`not recovered after ${duration(untilUs - fromUs)}:`, ...lasting, ...problemLines(problems), ...before]
+  const lasting = inForce.map(id => `${id} is still active: \`kabuki chaos heal ${id}\` ends it`)
+  return [
+    `not recovered after ${duration(untilUs - fromUs)}:`,
+    ...firstLines(lasting, problemsShownMax).map(line => `  ${line}`),
+    ...problemLines(problems),
+    ...before
+  ]
 }
 
 function problemLines(problems: readonly Problem[]): string[] {

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { warningLine } from '../../../lib/faults/index.js'
 import { type LiveProbe, LiveRun, type Round } from '../../../lib/proof/chaos-run/index.js'
-import { encodeApiHistory, historyRecords, violationPage } from '../../../lib/proof/check/index.js'
+import { countViolations, encodeApiHistory, historyRecords, violationPage } from '../../../lib/proof/check/index.js'
 import { probeLines } from '../../../lib/proof/probe/index.js'
 import { folded, formatDuration } from '../../../lib/runtime/std/index.js'
 import { table } from '../../format/table.js'
@@ -56,11 +56,12 @@ export async function chaosRun(options: ChaosRunOptions): Promise<void> {
   try {
     await run.run().finally(() => progress.end())
     const head = `seed ${seed}: ${run.rounds} ${run.rounds === 1 ? 'round' : 'rounds'} in ${took()}`
-    const verdict = [...(isChecked ? apiLines(run) : []), ...verdictLines(run, files, isChecked, signal.aborted)]
+    const verdict = [...(isChecked ? apiLines(run) : []), ...verdictLines(run, files, isChecked)]
     const text =
       options.output === 'json' ? JSON.stringify(resultOf(run, seed, files), null, 2) : [head, ...faultLines(run), ...verdict].join('\n')
     write(`${text}\n`)
     if (run.violations.length > 0) process.exitCode = 1
+    else if (run.undecided !== undefined && !signal.aborted) process.exitCode = 2
   } finally {
     await target.stop()
   }
@@ -99,7 +100,9 @@ function resultOf(run: LiveRun, seed: number, files: readonly string[]): object 
   const probes = run.probers.map(({ probe, tally }) => ({ probe: probe.name, ...tally.report() }))
   const judged = { workloads: run.workloads.count, probes }
   return {
-    ok: violations.length === 0,
+    ok: violations.length === 0 && run.undecided === undefined,
+    undecided: run.undecided,
+    violationCount: countViolations(violations),
     seed,
     rounds,
     ...tally.counts(),
@@ -120,6 +123,7 @@ function countTable(what: string, counts: Readonly<Record<string, number>>): str
 
 function faultLines(run: LiveRun): string[] {
   const { length: refused } = run.breaker.refused
+  if (run.breaker.drawn.length === 0) return ['no fault was injected: raise --for']
   return [countTable('FAULT', faultCounts(run)), ...(refused > 0 ? [`${refused} of these faults had no effect: -o json lists them`] : [])]
 }
 
@@ -128,14 +132,13 @@ function apiLines({ tally }: LiveRun): string[] {
   return [`${operations} operations, ${acknowledged} writes acknowledged, ${inDoubt} in doubt`, countTable('EXERCISED', exercised)]
 }
 
-function verdictLines(run: LiveRun, files: readonly string[], isChecked: boolean, isStopped: boolean): string[] {
-  const { violations, probers, workloads, isJudged } = run
+function verdictLines(run: LiveRun, files: readonly string[], isChecked: boolean): string[] {
+  const { violations, probers, workloads, undecided } = run
   const whole = `your Deployments and StatefulSets have recovered (${workloads.count})`
   const sound = isChecked
     ? 'no guarantee was violated; all faults are healed'
     : 'all faults are healed; add --check to check the API’s guarantees'
-  const ending =
-    isStopped && isJudged ? ['stopped before the verdict; all faults are healed'] : [...(workloads.count > 0 ? [whole] : []), sound]
+  const ending = undecided !== undefined ? [`${undecided}; all faults are healed`] : [...(workloads.count > 0 ? [whole] : []), sound]
   return [
     ...probers.flatMap(({ probe, tally }) => probeLines(probe.name, tally.report())),
     ...violations.flatMap(({ guarantee, excerpt }) => [`violated: ${guarantee}`, excerpt.replaceAll(/^/gm, '    ')]),

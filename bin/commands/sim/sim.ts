@@ -11,6 +11,7 @@ import {
   Here,
   isSound,
   type Lot,
+  nothingChecked,
   search,
   shrunk,
   writeFailure
@@ -182,7 +183,9 @@ function faultsOf(workload: WorkloadName, text: string): readonly string[] {
 
 async function tellAll(inPool: () => SeedPool, options: SimOptions, { lots }: Found, progress: Progress): Promise<Told[]> {
   const failing: Failing[] = lots.flatMap(({ lot: { workload, options: own }, results }) =>
-    results.filter(isFailing).map(result => ({ case: { workload, seed: result.seed, options: own }, result }))
+    results
+      .filter(result => isFailing(result) && result.unknown !== nothingChecked)
+      .map(result => ({ case: { workload, seed: result.seed, options: own }, result }))
   )
   const told: Told[] = []
   for (const one of failing.slice(0, shrunkMax)) {

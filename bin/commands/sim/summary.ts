@@ -1,5 +1,6 @@
 // Formats the results of a search of built-in workloads as text.
 
+import { countViolations } from '../../../lib/proof/check/index.js'
 import { shellWord } from '../../../lib/cluster/index.js'
 import { linkText } from '../../../lib/page/playground/index.js'
 import { brokenOf, type Found, isSound, type LotFound, rareText, type Shrunk, shareOf } from '../../../lib/proof/search/index.js'
@@ -41,7 +42,10 @@ function verdict(found: Found, count: number): string[] {
   )
   const under = kinds.size === 0 ? 'without faults' : `under ${kinds.size} kind${kinds.size === 1 ? '' : 's'} of fault`
   if (isSound(found)) return [`No guarantee was violated in ${seedsText(count)}, ${under}.`]
+  if (count === 0) return ['No verdict: no seed finished.']
   if (failing === 0) return [`Failed: no guarantee was violated in ${seedsText(count)}, but coverage was too low.`]
+  if (lots.every(({ results, crashed }) => crashed.length === 0 && results.every(({ violations }) => violations.length === 0)))
+    return [`No verdict in ${failing} of ${seedsText(count)}, ${under}.`]
   return [`Failed: ${failing} of ${seedsText(count)} violated a guarantee, ${under}.`]
 }
 
@@ -135,7 +139,7 @@ function toldLines({ original, shrunk, files }: Told): string[] {
     `${commandOf(original)}`,
     `shrunk in ${runs} runs${isDone ? '' : ' (--shrink allows more)'}: ${sizeOf(answer)}`,
     `  ${commandOf(shrunk.case)}`,
-    `violated: ${broken}`,
+    `violated: ${broken}${answer.violations.length > 1 ? ` (1 of ${countViolations(answer.violations)} violations)` : ''}`,
     indented(shortest),
     ...(answer.strikes.length === 0 ? [] : ['faults (numbered for --strikes):', ...strikeLines(answer)]),
     ...files.map(file => `see ${file}`)
@@ -148,7 +152,7 @@ const sizeOf = ({ strikes, clients, watchers, operations, virtualMs }: SeedAnswe
 function strikeLines({ strikes }: SeedAnswer): string[] {
   const shown = strikes.slice(0, strikesShownMax).map(({ number, atMs, kind, faults, lastsMs }) => {
     const lasts = lastsMs === Number.POSITIVE_INFINITY ? '' : ` for ${Math.round(lastsMs)} ms`
-    return `    ${number}: ${kind} at ${Math.round(atMs)} ms${lasts}: ${faults.slice(0, 4).map(brief).join('; ')}${faults.length > 4 ? '; ...' : ''}`
+    return `    ${number}: ${kind} at ${Math.round(atMs)} ms${lasts}: ${faults.slice(0, 4).map(brief).join('; ')}${faults.length > 4 ? `; and ${faults.length - 4} more` : ''}`
   })
   return strikes.length > strikesShownMax ? [...shown, `    and ${strikes.length - strikesShownMax} more`] : shown
 }

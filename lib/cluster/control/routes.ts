@@ -15,6 +15,8 @@ import type { ClusterInfo } from '../cluster-info.js'
 
 export interface Routes {
   readonly machines: readonly { readonly name: string; readonly address: string; readonly commands: readonly string[] }[]
+  /** How many there are, if `machines` lists only the first. */
+  readonly machineCount?: number
   /** For people: all of it, with a comment for each machine. With one machine asked for, only its commands. */
   readonly lines: readonly string[]
 }
@@ -46,7 +48,7 @@ export async function routesOf(cluster: ClusterInfo, { machine }: { readonly mac
     ...(hidden > 0 ? [`# ${hidden} more machines: \`kabuki node routes NAME\``] : []),
     ...(all.some(({ isKabuki }) => !isKabuki) ? [] : block('a node that joins', routeCommands(newNode, all)))
   ]
-  return { machines, lines }
+  return { machines, ...(hidden > 0 && { machineCount: asked.length }), lines }
 }
 
 /** What can be set before a node has joined: on this machine, and on that node. */

@@ -168,6 +168,7 @@ function objectOf({ metadata, spec, fault, record: last, failure }: Entry, inFor
     state,
     command: formatFault(unnamed),
     targets: record?.targets.slice(0, targetsMax),
+    targetCount: record !== undefined && record.targets.length > targetsMax ? record.targets.length : undefined,
     warnings: record?.warnings,
     hits: record?.hits,
     held: inForce?.held,

@@ -5,6 +5,7 @@
 
 import type { ChildSpec } from '../../plan/index.js'
 import type { Facts } from '../../runtime/actor/index.js'
+import { firstLines } from '../../runtime/std/index.js'
 
 export type FactsOf = (address: string) => Facts | undefined
 
@@ -69,7 +70,7 @@ export class Obstacles {
       const problem = this.#factsOf(address)?.problem ?? this.#deaths.get(address)?.reason
       return problem === undefined ? [] : [`${address}: ${problem}`]
     })
-    return problems.slice(0, problemsMax)
+    return [...firstLines(problems, problemsMax)]
   }
 
   #failure(address: string): string | undefined {

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Resource, resourcePath, resources } from '../../kubernetes/client/index.js'
 import type { ApiList } from '../../kubernetes/object/index.js'
-import { forkSeed, type Random, seededRandom } from '../../runtime/std/index.js'
+import { firstLines, forkSeed, type Random, seededRandom } from '../../runtime/std/index.js'
 import { ApiRecorder, type ApiViolation, checkApi } from '../check/index.js'
 import { type ClusterState, missingOf, tierLabel, tiers, UserScript, WatchScript } from '../workloads/index.js'
 import { Connection, type Protocol } from './connection.js'
@@ -209,9 +209,7 @@ export class Round {
     const state = lists as unknown as ClusterState
     // A pod that its kubelet evicted or shut down stays, to be looked at.
     const living = state.pods.filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded')
-    return missingOf({ ...state, pods: living }, this.#options.nodes)
-      .slice(0, 20)
-      .join('\n')
+    return firstLines(missingOf({ ...state, pods: living }, this.#options.nodes), 20).join('\n')
   }
 
   /** Whether the watches have told all that anybody has seen; if not, the checkers say what they lack. */

@@ -83,6 +83,15 @@ export class LiveRun {
     return this.#options.isChecked || this.probers.length > 0
   }
 
+  /** Why a run that was asked for a verdict has none, although nothing was violated. */
+  get undecided(): string | undefined {
+    const { signal, isChecked } = this.#options
+    if (!this.isJudged || this.violations.length > 0) return undefined
+    if (signal.aborted) return 'stopped before the verdict'
+    if (this.probers.some(({ tally }) => tally.report().calls === 0)) return 'no verdict: a probe made no call, so raise --for'
+    return isChecked && this.tally.counts().acknowledged === 0 ? 'no verdict: no write succeeded, so raise --for' : undefined
+  }
+
   /** Resolves when the time is up, a promise is broken, or the signal is aborted. */
   async run(): Promise<void> {
     const { forMs, seed, signal } = this.#options

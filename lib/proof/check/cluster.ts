@@ -3,7 +3,7 @@
 //
 // Logs are sampled: each sample is a run of consecutive entries and a commit index. Entries that were never sampled prove nothing.
 
-import { guarantees, type Violation, violation, violationsMax } from './guarantee.js'
+import { firstViolations, guarantees, type Violation, violation } from './guarantee.js'
 
 export interface LeaderFact {
   readonly term: number
@@ -46,7 +46,7 @@ export interface ClusterFacts {
 }
 
 export function checkCluster({ leaders, states, logs = [] }: ClusterFacts): Violation[] {
-  return [...checkLeaders(leaders), ...checkStates(states), ...new Logs(logs).check()].slice(0, violationsMax)
+  return firstViolations([...checkLeaders(leaders), ...checkStates(states), ...new Logs(logs).check()])
 }
 
 function checkLeaders(leaders: readonly LeaderFact[]): Violation[] {
@@ -93,7 +93,6 @@ class Logs {
     for (const fact of this.#facts) {
       const found = this.#matching(fact) ?? this.#complete(fact) ?? this.#safe(fact)
       if (found !== undefined) wrong.push(found)
-      if (wrong.length >= violationsMax) break
     }
     return wrong
   }

@@ -20,6 +20,25 @@ export interface HistoryVerdict {
 }
 
 export function checkHistory(decoded: Decoded): HistoryVerdict {
+  const found = checkKind(decoded)
+  if (found.verdict !== 'passed' || hasEvidence(decoded)) return found
+  const why = decoded.history.operations.length === 0 ? 'the history has no operations' : 'no operation succeeded'
+  return { ...found, verdict: 'unknown', unknown: `nothing was checked, because ${why}` }
+}
+
+/** Whether the system told a client anything about its state. A history of failures and timeouts fits every system. */
+function hasEvidence({ kind, history }: Decoded): boolean {
+  if (kind === 'register') return history.operations.some(({ outcome }) => outcome === 'ok' || outcome === 'differed')
+  if (kind === 'api')
+    return (
+      history.operations.some(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed') ||
+      history.sessions.some(({ watches }) => watches.some(({ events }) => events.length > 0))
+    )
+  const isWatched = kind === 'store' && history.watches.some(({ batches }) => batches.some(({ events }) => events.length > 0))
+  return isWatched || history.operations.some(({ outcome }) => outcome?.ok === true)
+}
+
+function checkKind(decoded: Decoded): HistoryVerdict {
   if (decoded.kind === 'api') {
     const violations = checkApi(decoded.history, decoded.header.quiet === true)
     return { verdict: violations.length > 0 ? 'violated' : 'passed', violations, unknown: undefined }

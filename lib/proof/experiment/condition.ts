@@ -3,6 +3,7 @@
 
 import { healthOf } from '../../kubernetes/health/index.js'
 import { type Fields, isMap, type JsonPath, parseJsonPath, parseLabelSelector } from '../../kubernetes/object/index.js'
+import { firstNames } from '../../runtime/std/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
 import type { Bounds } from './experiment.js'
 import { boundsOf, countOf, formatBounds, isBounded, isWithin } from './values.js'
@@ -124,8 +125,8 @@ function valueTest(name: string, path: JsonPath, value: unknown, isWanted: boole
     failure(item) {
       const found = path.find(item)
       const isFound = found.length === 0 ? !value : value !== null && found.some(one => String(one) === String(value))
-      const shown = found.slice(0, shownMax).map(one => (typeof one === 'string' ? one : JSON.stringify(one)))
-      return isFound === isWanted ? undefined : found.length === 0 ? `no ${name}` : `${name} is ${shown.join(', ')}`
+      const shown = found.map(one => (typeof one === 'string' ? one : JSON.stringify(one)))
+      return isFound === isWanted ? undefined : found.length === 0 ? `no ${name}` : `${name} is ${firstNames(shown, shownMax)}`
     }
   }
 }

@@ -2,7 +2,7 @@
 //
 // Guarantee: it replaces no existing object, and deletes the objects that it applied. It does not undo clock changes.
 
-import { isEqual } from '../../kubernetes/object/index.js'
+import { semanticEqual } from '../../kubernetes/object/index.js'
 import type { ClusterShape } from '../../plan/index.js'
 import type { Judgement, ObjectName } from './condition.js'
 import { type Experiment, ExperimentError, type Manifest, problemAt, singlesOf } from './experiment.js'
@@ -18,7 +18,7 @@ export function asGuest(experiment: Experiment, actual: ClusterShape, usual: Clu
   const { cluster } = experiment
   if (cluster === undefined) return experiment
   for (const [name, value] of Object.entries(cluster)) {
-    if (name === 'seed' || fields.some(field => field === name) || isEqual(value, actual[name as keyof ClusterShape])) continue
+    if (name === 'seed' || fields.some(field => field === name) || semanticEqual(value, actual[name as keyof ClusterShape])) continue
     const why = 'the dashboard cannot apply it to this cluster: use `kabuki chaos run`'
     throw new ExperimentError(problemAt(experiment, `cluster.${name}`, why))
   }

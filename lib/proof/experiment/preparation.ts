@@ -2,7 +2,7 @@
 
 import { aim, type Fault, FaultError, kindOf, type Topology, wantedFor } from '../../faults/index.js'
 import { healthOf } from '../../kubernetes/health/index.js'
-import { formatDuration } from '../../runtime/std/index.js'
+import { firstNames, formatDuration } from '../../runtime/std/index.js'
 import { isHealthy, type Judgement, type ObjectName } from './condition.js'
 import { type Experiment, type Manifest, type Single, singlesOf } from './experiment.js'
 import { answerOf, type ExperimentHost, Obstacle, type Task } from './host.js'
@@ -64,7 +64,7 @@ function* checkTargets(host: ExperimentHost, steps: readonly Single[], ofPods: b
   const ids = steps.flatMap(step => (step.verb === 'fault' ? (step.fault.id ?? []) : []))
   for (const step of steps) {
     if (step.verb === 'drain' && !nodes.includes(step.node))
-      throw new Obstacle(`there is no node ${step.node}; there are ${nodes.slice(0, 5).join(', ') || 'none'}`, `${step.path}.drain`)
+      throw new Obstacle(`there is no node ${step.node}; there are ${firstNames(nodes, 5) || 'none'}`, `${step.path}.drain`)
     if (step.verb !== 'fault' || step.fault.targets.some(target => ids.includes(target))) continue
     try {
       if (wantedFor(step.fault).pods === ofPods) rehearse(step.fault, topology)

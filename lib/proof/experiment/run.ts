@@ -8,6 +8,7 @@ import { healthOf } from '../../kubernetes/health/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
 import { isHealthy, type Judgement } from './condition.js'
+import { hasChecks, isBlind, nothingChecked } from './coverage.js'
 import {
   type Experiment,
   ExperimentError,
@@ -56,6 +57,7 @@ export class ExperimentRun {
   #faults: readonly FaultRecord[] | undefined
   /** The objects that a guest deletes at its end. */
   #claimed: readonly Manifest[] = []
+  #hasWorkloads = false
   #isOver = false
   #isInterrupted = false
 
@@ -107,6 +109,12 @@ export class ExperimentRun {
     const steps = singlesOf(this.#experiment.steps)
     const warnings = [...performer.warnings, ...(this.#beganMs === undefined ? [] : probers.flatMap(prober => prober.warnings(steps)))]
     const checks = [...this.checks, ...bounds]
+    const isPass = errors.length === 0 && checks.every(check => check.result !== 'failed')
+    if (isPass && bounds.length === 0 && !this.#hasWorkloads && !hasChecks(this.#experiment))
+      (isBlind(this.#experiment) ? errors : notes).push(nothingChecked)
+    for (const [at, { probe }] of probers.entries())
+      if (isPass && probes[at]?.calls === 0 && boundChecks(probe, 0, undefined).length > 0)
+        errors.push(problemAt(this.#experiment, probe.path, 'the steps ended before its first call: add a `wait` step'))
     const result = errors.length > 0 ? 'error' : checks.some(check => check.result === 'failed') ? 'failed' : 'passed'
     this.report = {
       result,
@@ -143,6 +151,7 @@ export class ExperimentRun {
     const before = yield* this.#workloads()
     if (typeof before === 'string') throw new Obstacle(before)
     const healthy = new Set(before.filter(isHealthy).map(({ metadata }) => metadata.uid))
+    this.#hasWorkloads = healthy.size > 0
     const isOver = (): boolean => this.#isOver
     const claims: Task<boolean>[] = []
     for (const claim of this.#experiment.always)

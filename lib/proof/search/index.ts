@@ -2,5 +2,5 @@
 
 export { writeFailure } from './failure-files.js'
 export { Here } from './here.js'
-export { type Done, type Found, isSound, type Lot, type LotFound, rareText, search, searchAny, shareOf } from './search.js'
+export { type Done, type Found, isSound, type Lot, type LotFound, nothingChecked, rareText, search, searchAny, shareOf } from './search.js'
 export { brokenOf, type Failing, type Shrunk, shrunk, shrunkAny } from './shrinking.js'

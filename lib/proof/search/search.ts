@@ -54,8 +54,16 @@ const sameGuarantee = 'the same seed gives the same run'
 /** Searches the built-in workloads, and also reports the events that they exercised too rarely. */
 export async function search(...asked: Parameters<typeof searchAny<WorkloadName, SeedAnswer>>): Promise<Found> {
   const found = await searchAny<WorkloadName, SeedAnswer>(...asked)
-  return { ...found, lots: found.lots.map(one => ({ ...one, rare: rareOf(one.lot, one.results) })) }
+  return { ...found, lots: found.lots.map(one => ({ ...one, results: undecidedIfIdle(one.results), rare: rareOf(one.lot, one.results) })) }
 }
+
+/** Faults may keep one seed of many from writing. If no seed wrote, the checkers had nothing to examine. */
+function undecidedIfIdle(results: readonly SeedAnswer[]): readonly SeedAnswer[] {
+  if (results.some(result => result.acknowledged > 0 || isFailing(result))) return results
+  return results.map(result => ({ ...result, unknown: nothingChecked }))
+}
+
+export const nothingChecked = 'nothing was checked, because no write succeeded'
 
 /** Once it is stopped it takes no more seeds, and tells of those it has. */
 export async function searchAny<Name extends string, Answer extends Judged>(
@@ -127,6 +135,7 @@ function judged<Name extends string, Answer extends Judged>(
 }
 
 export const isSound = ({ lots }: Found<string, Judged>): boolean =>
+  lots.some(({ results }) => results.length > 0) &&
   lots.every(({ results, crashed, rare }) => crashed.length === 0 && rare.length === 0 && !results.some(isFailing))
 
 // What was exercised ---------------------------------------------------------------------------------

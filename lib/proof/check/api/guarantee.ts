@@ -1,6 +1,9 @@
 // The guarantees that the Kubernetes API gives its clients, each identified by the sentence that states it, and their violations.
 // Never reword a sentence: programs match the `guarantee` field, and `explore` derives the IDs of findings from it.
 
+import { addTo } from '../../../runtime/std/index.js'
+import { firstViolations } from '../guarantee.js'
+
 export const apiGuarantees = {
   agreement: 'an object at one resourceVersion is one state, whoever is shown it',
   noLostWrite: 'an acknowledged write is in the history, at the resourceVersion that was answered',
@@ -43,12 +46,13 @@ export interface ApiViolation {
 const ofOneMax = 5 // Per guarantee. The first few violations are enough.
 
 export class ApiViolations {
-  readonly list: ApiViolation[] = []
-  readonly #counts = new Map<ApiGuarantee, number>()
+  readonly #found = new Map<ApiGuarantee, ApiViolation[]>()
+
+  get list(): ApiViolation[] {
+    return [...this.#found.values()].flatMap(all => firstViolations(all, ofOneMax))
+  }
 
   add(guarantee: ApiGuarantee, ...lines: readonly string[]): void {
-    const count = (this.#counts.get(guarantee) ?? 0) + 1
-    this.#counts.set(guarantee, count)
-    if (count <= ofOneMax) this.list.push({ guarantee, excerpt: lines.join('\n') })
+    addTo(this.#found, guarantee, { guarantee, excerpt: lines.join('\n') })
   }
 }

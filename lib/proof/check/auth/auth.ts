@@ -6,7 +6,7 @@
 // if it looked up the permissions too early.
 
 import { getOwn } from '../../../runtime/std/index.js'
-import { type Guarantee, guarantees, type Violation, violation, violationsMax } from '../guarantee.js'
+import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
 import { describeAuthOperation } from './excerpt.js'
 import type { AuthAccess, AuthCaller, AuthChangeOperation, AuthHistory, AuthLogin, AuthOperation, AuthQueryOperation } from './history.js'
 import { refusalOf } from './history.js'
@@ -47,15 +47,14 @@ export function checkAuth(history: AuthHistory): AuthVerdict {
     apart.push(violation(guarantees[promise], `${by === undefined ? '' : `${describeAuthOperation(by)}\n`}${what}`))
   }
   if (apart.length > 0 || unknown !== undefined)
-    return { violations: apart.slice(0, violationsMax), unknown: apart.length > 0 ? undefined : unknown, doubtsResolved: 0 }
+    return { violations: firstViolations(apart), unknown: apart.length > 0 ? undefined : unknown, doubtsResolved: 0 }
   const judge = new Judge(order, history.operations)
   const violations: Violation[] = []
   for (const operation of history.operations) {
     const found = judge.judge(operation)
     if (found !== undefined) violations.push(found)
-    if (violations.length >= violationsMax) break
   }
-  return { violations, unknown: undefined, doubtsResolved: resolvedOf(order) }
+  return { violations: firstViolations(violations), unknown: undefined, doubtsResolved: resolvedOf(order) }
 }
 
 function resolvedOf({ layers, last }: AuthOrder): number {

@@ -4,7 +4,7 @@
 // change increases the revision by one, except enabling auth. So only a revision that no response claims needs a search among the changes
 // whose response was lost. All candidates are followed, and later responses usually leave few.
 
-import { getOwn } from '../../../runtime/std/index.js'
+import { firstLines, getOwn } from '../../../runtime/std/index.js'
 import type { AuthChangeOperation, AuthHistory, AuthOperation, AuthQueryOperation } from './history.js'
 import { isInDoubtOf } from './history.js'
 import { type AuthState, authStateText, changed, noAuth } from './model.js'
@@ -168,10 +168,10 @@ export class AuthOrder {
         this.#contradict(
           'authTrue',
           told,
-          `the actual state was: ${left
-            .slice(0, 3)
-            .map(one => authStateText(one.state))
-            .join(' or ')}`
+          `the actual state was: ${firstLines(
+            left.map(one => authStateText(one.state)),
+            3
+          ).join(' or ')}`
         )
       left = fitting
     }

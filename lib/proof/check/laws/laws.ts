@@ -59,7 +59,10 @@ export class Past<O extends ApiObject = ApiObject> {
 export function brokenNow<O extends ApiObject>(laws: Laws<O>, now: Moment<O>): Broken[] {
   const broken: Broken[] = []
   for (const [guarantee, law] of Object.entries(laws)) {
-    const excerpt = law(now)
+    const excerpt: unknown = law(now)
+    // The result of an async function would never count as a violation.
+    if (typeof (excerpt as { readonly then?: unknown } | undefined)?.then === 'function')
+      throw new Error(`the invariant ${JSON.stringify(guarantee)} cannot be checked: it must not be async`)
     if (typeof excerpt === 'string' && excerpt !== '') broken.push({ guarantee, excerpt })
   }
   return broken

@@ -2,6 +2,7 @@
 // is enough that the controller responsible for each object has done its work.
 
 import type { ApiObject, OwnerReference } from '../../../kubernetes/object/index.js'
+import { firstLines } from '../../../runtime/std/index.js'
 import { type Laws, textOfObject } from './laws.js'
 import type { Moment } from './moment.js'
 
@@ -34,10 +35,10 @@ export const standing: Laws = {
 function each(now: Moment, wrong: (object: ApiObject) => string | undefined): string | undefined {
   const lines: string[] = []
   for (const object of now.all()) {
-    const line = lines.length < linesMax ? wrong(object) : undefined
+    const line = wrong(object)
     if (line !== undefined) lines.push(line)
   }
-  return lines.length === 0 ? undefined : lines.join('\n')
+  return lines.length === 0 ? undefined : firstLines(lines, linesMax).join('\n')
 }
 
 /** As the garbage collector sees it: the owner is in the same namespace, or in none. */

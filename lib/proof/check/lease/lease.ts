@@ -7,7 +7,7 @@
 import type { Outcome } from '../../../runtime/actor/index.js'
 import { addTo } from '../../../runtime/std/index.js'
 import { cameOf, timeOf } from '../excerpt.js'
-import { type Guarantee, guarantees, type Violation, violation, violationsMax } from '../guarantee.js'
+import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
 
 interface LeaseAsked {
   readonly client: string
@@ -92,9 +92,8 @@ export function checkLeases({ operations, clocks, steadyUs }: LeaseHistory): Vio
   for (const own of byId.values()) {
     const told = toldBy(own)
     wrong.push(...checkLife(told, clocks), ...checkGone(told), ...checkKeys(told), ...checkLooks(told), ...checkEnd(told, steadyUs))
-    if (wrong.length >= violationsMax) break
   }
-  return wrong
+  return firstViolations(wrong)
 }
 
 function toldBy(operations: readonly LeaseOperation[]): Told {

@@ -2,7 +2,7 @@
 
 import { addTo } from '../../../runtime/std/index.js'
 import { describeRegister } from '../excerpt.js'
-import { guarantees, type Violation, violation, violationsMax } from '../guarantee.js'
+import { firstViolations, guarantees, type Violation, violation } from '../guarantee.js'
 import type { RegisterHistory, RegisterOperation } from './register.js'
 import { type RegisterFound, registerStepsMax, searchRegister } from './search.js'
 
@@ -21,9 +21,8 @@ export function checkRegisters({ operations, initial }: RegisterHistory, stepsMa
     steps += found.steps
     if (found.verdict === 'unknown') unknown ??= `${key}: the search of ${own.length} operations gave up after ${stepsMax} steps in all`
     else if (found.verdict === 'violated') violations.push(violation(guarantees.linearizable, excerptOf(found)))
-    if (violations.length >= violationsMax) break
   }
-  return { violations, unknown }
+  return { violations: firstViolations(violations), unknown }
 }
 
 export function byKey(operations: readonly RegisterOperation[]): Map<string, RegisterOperation[]> {

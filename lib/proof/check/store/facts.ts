@@ -6,7 +6,7 @@
 import { equalBytes, firstPlace } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange } from '../../../store/storage/index.js'
 import { describeOperation, describeWatch, timeOf } from '../excerpt.js'
-import { type Guarantee, guarantees, type Violation, violation, violationsMax } from '../guarantee.js'
+import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
 import { type History, hasWritten, type Operation, performed, type RangeOperation, revisionOf, type WatchRecord } from './history.js'
 import { isIn } from './model.js'
 import { checkOrder, checkSerializable, Floors, isWrite, sightsOf } from './order.js'
@@ -54,7 +54,7 @@ export function checkFacts(history: History): Violation[] {
   for (const operation of operations) facts.addOperation(operation)
   for (const watch of sound) facts.addWatch(watch)
   wrong.push(...facts.contradictions(), ...sound.flatMap(watch => facts.missing(watch)))
-  return wrong.slice(0, violationsMax)
+  return firstViolations(wrong)
 }
 
 function checkUnique(operations: readonly Operation[]): Violation[] {
@@ -159,7 +159,6 @@ class Facts {
       facts.changes.sort((a, b) => a.revision - b.revision)
       const found = contradictionOf(key, facts)
       if (found !== undefined) wrong.push(found)
-      if (wrong.length >= violationsMax) break
     }
     return wrong
   }

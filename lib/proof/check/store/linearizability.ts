@@ -8,7 +8,7 @@
 import { addTo, assert } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange, StoreTxnAnswer } from '../../../store/storage/index.js'
 import { brief, describeEvents, describeOperation } from '../excerpt.js'
-import { guarantees, type Violation, violation, violationsMax } from '../guarantee.js'
+import { firstViolations, guarantees, type Violation, violation } from '../guarantee.js'
 import { equalRangeAnswers, equalTxnAnswers, type Found, isPast } from './answers.js'
 import { type Choice, Choices, Conflict } from './choices.js'
 import { Doubts, type Evidence, type Offer } from './doubts.js'
@@ -53,7 +53,7 @@ export function checkOperations(
   hints: readonly StoreKeyValue[] = []
 ): OperationsVerdict {
   const floors = new Floors([...sightsOf(operations), ...sights])
-  const violations = checkOrder(operations, floors).slice(0, violationsMax)
+  const violations = firstViolations(checkOrder(operations, floors))
   const judge = (glimpses: boolean): OperationsVerdict => {
     const replay = new Replay(operations, observed, floors, stepsMax, glimpses ? hints : undefined)
     const wrong = [...violations, ...replay.wrong]

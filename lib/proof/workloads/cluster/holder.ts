@@ -4,8 +4,6 @@
 import { type ApiClient, type ClientContext, Informer, type Resource } from '../../../kubernetes/client/index.js'
 import { type ApiObject, objectKey } from '../../../kubernetes/object/index.js'
 
-const wrongMax = 5
-
 /** Revisions, by `namespace/name`. */
 export type Holdings = ReadonlyMap<string, number>
 
@@ -37,7 +35,7 @@ export class Holder {
     const before = this.#told.get(key)
     const follows = object === undefined || before === undefined || revisionOf(before) < revisionOf(object)
     const right = (old === undefined) === (before === undefined) && old?.metadata.uid === before?.metadata.uid && follows
-    if (!right && this.wrong.length < wrongMax) this.wrong.push(`${what} ${describe(object ?? old)} after ${describe(before)}`)
+    if (!right) this.wrong.push(`${what} ${describe(object ?? old)} after ${describe(before)}`)
     if (object === undefined) this.#told.delete(key)
     else this.#told.set(key, object)
   }

@@ -11,7 +11,6 @@ const counted = 'count/secrets'
 /** Gathers the rules of every role that has the label. */
 const gatherer = 'view'
 const gatheredLabel = `rbac.authorization.k8s.io/aggregate-to-${gatherer}`
-const violationsMax = 10
 
 export const lawResources = {
   definitions: names.customResourceDefinitions as Resource,
@@ -111,13 +110,10 @@ export function checkQuotas(history: Pick<ClusterHistory, 'objects'>): readonly 
       creations.add(revision)
     }
   }
-  return history
-    .objects<Quota>('resourcequotas')
-    .flatMap(({ key, revision, state }) => {
-      const [hard, used] = [state?.status?.hard?.[counted], state?.status?.used?.[counted]].map(Number) as [number, number]
-      return creations.has(revision) && used > hard
-        ? [{ guarantee: withinQuota, excerpt: `${key} at ${revision}: ${used} secrets of ${hard}` }]
-        : []
-    })
-    .slice(0, violationsMax)
+  return history.objects<Quota>('resourcequotas').flatMap(({ key, revision, state }) => {
+    const [hard, used] = [state?.status?.hard?.[counted], state?.status?.used?.[counted]].map(Number) as [number, number]
+    return creations.has(revision) && used > hard
+      ? [{ guarantee: withinQuota, excerpt: `${key} at ${revision}: ${used} secrets of ${hard}` }]
+      : []
+  })
 }

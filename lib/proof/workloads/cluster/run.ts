@@ -5,7 +5,7 @@ import { clusterPorts } from '../../../io/simulated/index.js'
 import { ApiClient, type ApiRef, type Resource, resources } from '../../../kubernetes/client/index.js'
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
 import { InjectionLog, type LogRecord, Nemesis, rootMachine, World } from '../../../runtime/sim/index.js'
-import { forkSeed, type Random, seededRandom } from '../../../runtime/std/index.js'
+import { firstLines, forkSeed, type Random, seededRandom } from '../../../runtime/std/index.js'
 import type { StoreMemberProtocol } from '../../../store/member/index.js'
 import type { StoreRef } from '../../../store/storage/index.js'
 import { ApiRecorder, checkApi, checkCluster, guarantees, isInDoubt, type LeaderFact, type MemberState } from '../../check/index.js'
@@ -348,7 +348,7 @@ export class ClusterRun {
       const missing = this.#missing()
       if (missing.length === 0) return true
       if (this.#world.nowMs >= limitMs) {
-        this.#violate(guarantee, `${what} after ${withinMs} ms:\n${missing.slice(0, 20).join('\n')}`)
+        this.#violate(guarantee, `${what} after ${withinMs} ms:\n${firstLines(missing, 20).join('\n')}`)
         return false
       }
       this.#world.run(this.#world.nowMs + pollMs)
@@ -370,8 +370,8 @@ export class ClusterRun {
     const differences = (): string[] => this.#holders.flatMap(holder => holder.differences(this.#history.newest(holder.resource.plural)))
     while (converged && differences().length > 0 && this.#world.nowMs < limitMs) this.#world.run(this.#world.nowMs + pollMs)
     const differs = converged ? differences() : []
-    if (differs.length > 0) this.#violate(clusterGuarantees.held, differs.slice(0, 20).join('\n'))
-    for (const { wrong } of this.#holders) if (wrong.length > 0) this.#violate(clusterGuarantees.told, wrong.join('\n'))
+    if (differs.length > 0) this.#violate(clusterGuarantees.held, firstLines(differs, 20).join('\n'))
+    for (const { wrong } of this.#holders) if (wrong.length > 0) this.#violate(clusterGuarantees.told, firstLines(wrong, 5).join('\n'))
   }
 
   /** What members hold once they agree, or at the limit. */

@@ -8,7 +8,7 @@ import type { Pod, PodDisruptionBudget } from '../../../../kubernetes/kinds/inde
 import { isConditionTrue, matchesLabels, parseTime, selectorOf } from '../../../../kubernetes/object/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
 import type { RunViolation } from '../../run.js'
-import { type Changes, type Keeping, violationsMax } from './promise.js'
+import type { Changes, Keeping } from './promise.js'
 
 export const spared = 'evictions leave as many healthy pods as their budget asks for'
 
@@ -28,7 +28,7 @@ export const keepBudgets: Keeping = history => {
     budgets.set(key, known)
     known.push({ revision, state })
   }
-  return [...budgets].flatMap(([key, states]) => judge(history, key, states)).slice(0, violationsMax)
+  return [...budgets].flatMap(([key, states]) => judge(history, key, states))
 }
 
 function judge(

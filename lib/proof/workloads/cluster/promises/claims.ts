@@ -2,13 +2,13 @@
 
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../kubernetes/kinds/index.js'
 import type { RunViolation } from '../../run.js'
-import { type Keeping, violationsMax } from './promise.js'
+import type { Keeping } from './promise.js'
 
 export const boundToOne = 'a claim is bound to one volume, and a volume to one claim'
 
 export const keepClaims: Keeping = history => {
   const violations: RunViolation[] = []
-  const say = (excerpt: string): unknown => violations.length < violationsMax && violations.push({ guarantee: boundToOne, excerpt })
+  const say = (excerpt: string): unknown => violations.push({ guarantee: boundToOne, excerpt })
   const volumeOf = new Map<string, string>() // By uid of the claim.
   const claimOf = new Map<string, string>() // By name of the volume, the key of the claim that has it.
   for (const { key, revision, state: claim } of history.objects<PersistentVolumeClaim>('persistentvolumeclaims')) {

@@ -1,5 +1,6 @@
 // The cluster guarantees that are checked on the store's history. To add one, write a function in this folder and add one line here.
 
+import { firstViolations } from '../../../check/index.js'
 import type { RunViolation } from '../../run.js'
 import { checkQuotas } from '../laws.js'
 import { keepBudgets } from './budgets.js'
@@ -10,6 +11,9 @@ import { keepDaemons, keepParallelism, keepReplicas } from './pod-counts.js'
 import { keepBound, keepNames } from './pods.js'
 import type { Changes, ControllerFacts, Keeping } from './promise.js'
 import { keepAddresses } from './services.js'
+
+/** Per guarantee. The first few violations are enough. */
+const violationsMax = 10
 
 const promises: readonly Keeping[] = [
   keepBound,
@@ -27,7 +31,7 @@ const promises: readonly Keeping[] = [
 ]
 
 export const checkHistory = (history: Changes, facts: ControllerFacts): readonly RunViolation[] =>
-  promises.flatMap(keeping => keeping(history, facts))
+  promises.flatMap(keeping => firstViolations(keeping(history, facts), violationsMax))
 
 export { keepOwned, mayLive, owned } from './owners.js'
 export { asMany, keepReplicas } from './pod-counts.js'

@@ -4,7 +4,7 @@ import type { Job, Pod } from '../../../../kubernetes/kinds/index.js'
 import { controllerOf, findCondition, parseTime } from '../../../../kubernetes/object/index.js'
 import type { RunViolation } from '../../run.js'
 import { completions, isComplete } from '../managed/index.js'
-import { type Keeping, violationsMax } from './promise.js'
+import type { Keeping } from './promise.js'
 
 export const countedOnce = 'a job counts each pod that succeeded once, and is complete when enough have'
 export const lingers = 'a job that is over stays for as long as it says'
@@ -39,7 +39,7 @@ export const keepLingering: Keeping = history => {
     marked.add(uid)
     const end = ['Complete', 'Failed'].map(type => findCondition(job.status?.conditions, type)).find(one => one?.status === 'True')
     const staysMs = end === undefined ? Number.POSITIVE_INFINITY : (parseTime(end.lastTransitionTime ?? '') ?? 0) + seconds * 1000
-    if ((parseTime(deletionTimestamp) ?? 0) >= staysMs || violations.length >= violationsMax) continue
+    if ((parseTime(deletionTimestamp) ?? 0) >= staysMs) continue
     const excerpt = `${key} at ${revision}: finished at ${end?.lastTransitionTime}, TTL ${seconds} s, deleted at ${deletionTimestamp}`
     violations.push({ guarantee: lingers, excerpt })
   }

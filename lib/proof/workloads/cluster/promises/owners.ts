@@ -2,7 +2,7 @@
 
 import type { ApiObject, OwnerReference } from '../../../../kubernetes/object/index.js'
 import type { RunViolation } from '../../run.js'
-import { type Keeping, violationsMax } from './promise.js'
+import type { Keeping } from './promise.js'
 
 export const owned = 'nothing is deleted whose owner lives'
 
@@ -29,8 +29,7 @@ export const keepOwned: Keeping = history => {
     if (before === undefined || isMarked || (state !== undefined && state.metadata.deletionTimestamp === undefined)) continue
     const { namespace, ownerReferences = [] } = before.metadata
     const living = ownerReferences.find(reference => mayLive(reference, namespace, owners))
-    if (living !== undefined && violations.length < violationsMax)
-      violations.push({ guarantee: owned, excerpt: `${key} at ${revision}, owned by ${JSON.stringify(living)}` })
+    if (living !== undefined) violations.push({ guarantee: owned, excerpt: `${key} at ${revision}, owned by ${JSON.stringify(living)}` })
   }
   return violations
 }

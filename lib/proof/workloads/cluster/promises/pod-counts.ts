@@ -7,7 +7,7 @@
 import type { DaemonSet, Job, Pod, ReplicaSet } from '../../../../kubernetes/kinds/index.js'
 import { type ApiObject, controllerOf } from '../../../../kubernetes/object/index.js'
 import type { RunViolation } from '../../run.js'
-import { type Changes, type ControllerFacts, type Keeping, violationsMax } from './promise.js'
+import type { Changes, ControllerFacts, Keeping } from './promise.js'
 
 export const asMany = 'a replica set never has more pods than were asked for, creations in doubt aside'
 export const onePerNode = 'a daemon set never has two pods on a node, creations in doubt aside'
@@ -91,7 +91,7 @@ function count<T extends ApiObject>(
     made.set(name, ofName.set(owner.uid, (ofName.get(owner.uid) ?? 0) + 1))
     const namesakes = [...ofName].reduce((sum, [uid, pods]) => (uid === owner.uid ? sum : sum + pods), 0)
     const most = (mostOf.get(owner.uid) ?? 0) + (inDoubt.get(name) ?? 0) + namesakes
-    if ((counts.get(group) ?? 0) > most && violations.length < violationsMax)
+    if ((counts.get(group) ?? 0) > most)
       violations.push({ guarantee, excerpt: `${key} at ${revision}: ${counts.get(group)} pods of ${name}, requested: ${most}` })
   }
   return violations

@@ -3,7 +3,7 @@
 import type { Node, Pod } from '../../../../kubernetes/kinds/index.js'
 import { controllerOf } from '../../../../kubernetes/object/index.js'
 import type { RunViolation } from '../../run.js'
-import { type Keeping, violationsMax } from './promise.js'
+import type { Keeping } from './promise.js'
 
 export const boundOnce = 'a pod is bound to one node, once'
 export const onlyOrphans = 'a pod is collected as an orphan only if its node is gone'
@@ -17,8 +17,7 @@ export const keepBound: Keeping = history => {
     const uid = pod.metadata.uid ?? ''
     const node = pod.spec.nodeName ?? ''
     const bound = nodes.get(uid)
-    if (bound !== undefined && bound !== node && violations.length < violationsMax)
-      violations.push({ guarantee: boundOnce, excerpt: `${key}: ${bound}, then ${node}` })
+    if (bound !== undefined && bound !== node) violations.push({ guarantee: boundOnce, excerpt: `${key}: ${bound}, then ${node}` })
     if (node !== '') nodes.set(uid, node)
   }
   return violations
@@ -31,7 +30,7 @@ export const keepNames: Keeping = history => {
   const changes = history.objects<Node>('minions')
   let at = 0
   const last = new Map<string, Pod>()
-  const say = (guarantee: string, excerpt: string): unknown => violations.length < violationsMax && violations.push({ guarantee, excerpt })
+  const say = (guarantee: string, excerpt: string): unknown => violations.push({ guarantee, excerpt })
   for (const { key, revision, state: pod } of history.objects<Pod>('pods')) {
     for (let next = changes[at]; next !== undefined && next.revision <= revision; next = changes[++at]) {
       if (next.state === undefined) nodes.delete(next.key)

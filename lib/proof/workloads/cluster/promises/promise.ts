@@ -14,6 +14,3 @@ export interface ControllerFacts {
 }
 
 export type Keeping = (history: Changes, facts: ControllerFacts) => readonly RunViolation[]
-
-/** Per guarantee. The first few violations are enough. */
-export const violationsMax = 10

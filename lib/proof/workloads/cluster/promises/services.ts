@@ -2,7 +2,7 @@
 
 import type { Service } from '../../../../kubernetes/kinds/index.js'
 import type { RunViolation } from '../../run.js'
-import { type Keeping, violationsMax } from './promise.js'
+import type { Keeping } from './promise.js'
 
 export const ownAddress = 'no two services have the same address'
 
@@ -16,7 +16,7 @@ export const keepAddresses: Keeping = history => {
     held.set(key, addresses)
     for (const address of addresses) {
       const other = holders.get(address)
-      if (other !== undefined && violations.length < violationsMax)
+      if (other !== undefined)
         violations.push({ guarantee: ownAddress, excerpt: `${address} at ${revision}: used by ${other} and by ${key}` })
       holders.set(address, key)
     }
