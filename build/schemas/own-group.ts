@@ -71,7 +71,7 @@ export const ownSchemas: Readonly<Record<OwnPlural, Json>> = {
       hits: integer('How often a rule of the API has fired.'),
       held: integer('How many requests a rule of the API holds now.'),
       warnings: { type: 'array', items: { type: 'string' }, description: 'The parts of its target that the fault does not reach.' },
-      targetCount: { type: 'integer', description: 'How many targets it hit, if `targets` lists only the first.' },
+      targetCount: integer('How many targets it hit, if `targets` lists only the first.'),
       endsAt: text('When it ends by itself, in real time.', { format: 'date-time' }),
       message: text('Why it failed, or that it never fired.')
     })

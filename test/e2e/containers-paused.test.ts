@@ -43,7 +43,7 @@ async function checkPauses(t: Test, cluster: TestCluster, busybox: string, serve
   const calls: string[] = []
   for (const name of all) {
     const call = `(printf 'GET / HTTP/1.0\\r\\nHost: x\\r\\n\\r\\n'; sleep 1) | timeout 2 nc ${(await cluster.get('pod', name)).status.podIP} 8080`
-    calls.push(`([ -z "$(${call})" ] || echo ${name}) &`)
+    calls.push(`([ -z "$( ${call})" ] || echo ${name}) &`)
   }
   const responding = async (): Promise<string[]> =>
     (await cluster.kubectlOk('exec', 'client', '--', 'sh', '-c', `${calls.join(' ')} wait`)).split('\n').filter(Boolean).sort()

@@ -42,6 +42,19 @@ steps:
   t.equal((await kabuki('chaos', 'run', path.join(directory, 'none.yaml'))).code, 2)
 })
 
+t.test('the cluster has the options of the file, and reaches the host only with consent', options, async t => {
+  const directory = t.testdir({
+    'app.mjs': 'export default () => 0',
+    'x.yaml': `cluster: { nodes: 1, stores: 1, images: [{ name: app, url: app.mjs }] }
+manifests: [{ apiVersion: v1, kind: Pod, metadata: { name: app }, spec: { restartPolicy: Never, containers: [{ name: app, image: app }] } }]
+steps: [{ wait: { get: pod/app, where: { status.phase: Succeeded } } }]`
+  })
+  const refused = await kabuki('chaos', 'run', `${directory}/x.yaml`)
+  t.equal(refused.code, 2)
+  t.match(refused.stderr, /x.yaml:1: cluster.images: runs code.*--allow-host-access/s)
+  t.equal((await kabuki('chaos', 'run', `${directory}/x.yaml`, '--allow-host-access')).code, 0)
+})
+
 t.test('interrupted, it heals what it broke and nothing else', options, async t => {
   const cluster = await startCluster({ nodes: 2 })
   t.teardown(() => cluster.stop())

@@ -244,6 +244,15 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
 
+  'lib/plan': {
+    imports: [...base, ...of('kubernetes', 'gates names network')],
+    types: [
+      'lib/io/sockets',
+      'lib/store/etcd-storage',
+      ...of('kubernetes', 'client apiserver scheduler controllers kubelet proxy'),
+      'lib/containers/images'
+    ]
+  },
   'lib/faults': { imports: [...base, ...of('kubernetes', 'names object')], types: of('kubernetes', 'apiserver kubelet') },
   'lib/faults/sim': {
     imports: [...base, 'lib/runtime/sim', 'lib/io/simulated', 'lib/kubernetes/client', 'lib/faults'],
@@ -346,15 +355,6 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
 
-  'lib/plan': {
-    imports: [...base, ...of('kubernetes', 'gates names network')],
-    types: [
-      'lib/io/sockets',
-      'lib/store/etcd-storage',
-      ...of('kubernetes', 'client apiserver scheduler controllers kubelet proxy'),
-      'lib/containers/images'
-    ]
-  },
   actors: {
     imports: [
       ...component,
@@ -425,7 +425,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/protobuf',
       ...of('store', 'wal member etcd-storage'),
       ...of('kubernetes', 'gates names object health network network/ingress-router/node'),
-      ...of('containers', 'registry program pod-network/node runc/node shell/node program/node module/node'),
+      ...of('containers', 'registry program pod-network/node runtime/node runc/node shell/node program/node module/node'),
       'lib/faults',
       'lib/faults/threads',
       ...of('proof', 'probe experiment chaos-run'),

@@ -26,14 +26,12 @@ export function readExperiment(file: string, text: string, load: Load): Experime
   const lines = linesOfPaths(text)
   const lineOf = (path: string): number => nearestLine(lines, path)
   const reader = new StepReader(load)
-  const cluster = fields.has('cluster') ? readCluster(fields.map('cluster')) : undefined
-  if (cluster?.seed !== undefined && fields.has('seed')) fields.fault('seed', 'is also set in `cluster`: remove one')
   const experiment: Experiment = {
     file,
     question: fields.text('question').trim(),
     answer: fields.text('answer').trim(),
-    seed: fields.has('seed') ? fields.whole('seed', 0, { min: 0, max: 2 ** 32 - 1 }) : cluster?.seed,
-    cluster,
+    seed: fields.has('seed') ? fields.whole('seed', 0, { min: 0, max: 2 ** 32 - 1 }) : undefined,
+    cluster: fields.has('cluster') ? readCluster(fields.map('cluster')) : undefined,
     manifests: reader.manifests(fields, 'manifests'),
     probes: listOf(fields, 'probes', probesMax).map(readBoundProbe),
     always: listOf(fields, 'always', claimsMax).map(readClaim),
@@ -45,7 +43,9 @@ export function readExperiment(file: string, text: string, load: Load): Experime
     lineOf
   }
   fields.endWithChoices()
-  if (fields.faults.length === 0) return experiment
+  const { seed = experiment.cluster?.seed } = experiment
+  if (seed !== (experiment.cluster?.seed ?? seed)) fields.fault('seed', 'differs from the seed in `cluster`: remove one')
+  if (fields.faults.length === 0) return { ...experiment, seed }
   const problems = fields.faults.map(fault => ({ fault, line: lineOf(fault) })).sort((a, b) => a.line - b.line)
   const shown = problems.slice(0, problemsShownMax).map(({ fault, line }) => `${file}:${line}: ${fault}`)
   throw new ExperimentError(
