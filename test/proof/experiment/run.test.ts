@@ -122,3 +122,9 @@ t.test('each example has a question and an answer, and in test:long passes', asy
     }
   }
 })
+
+t.test('an experiment that injects a fault and observes nothing has no verdict', async t => {
+  const { result, errors } = await play(`${small}steps: [{ fault: { action: kill, targets: [worker-1] } }]`)
+  t.equal(result, 'error')
+  t.match(errors[0], /^nothing was checked/)
+})
