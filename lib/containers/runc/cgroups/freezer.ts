@@ -8,7 +8,7 @@ import { constants } from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { unless } from '../../directories/index.js'
-import { isStopped, pidsIn, processesOfContainer } from './processes.js'
+import { isStopped, parentOf, pidsIn, processesOfContainer } from './processes.js'
 
 interface Node {
   fromOutside(inside: string): string
@@ -35,9 +35,12 @@ export class Freezer {
   setNodeFrozen(isFrozen: boolean): void {
     if (this.#setCgroupFrozen('.', isFrozen)) return
     if (isFrozen || this.#stopped.size === 0) return this.#node.kill(isFrozen ? SIGSTOP : SIGCONT, allOfNode)
-    const stopped = new Set([...this.#stopped.values()].flatMap(pids => [...pids]))
     try {
-      this.#node.kill(SIGCONT, ...pidsIn(this.#node.fromOutside('/proc')).filter(pid => !stopped.has(pid)))
+      const proc = this.#node.fromOutside('/proc')
+      // runc would forward SIGCONT to its container, so the ancestors stay stopped too. A set's loop also visits what is added.
+      for (const pids of this.#stopped.values()) for (const pid of pids) if (parentOf(proc, pid) > 1) pids.add(parentOf(proc, pid))
+      const stopped = new Set([...this.#stopped.values()].flatMap(pids => [...pids]))
+      this.#node.kill(SIGCONT, ...pidsIn(proc).filter(pid => !stopped.has(pid)))
     } catch {
       // The node has ended, and its processes with it.
     }
@@ -47,12 +50,13 @@ export class Freezer {
   async setContainerFrozen(name: string, pid: number, isFrozen: boolean): Promise<void> {
     if (this.#setCgroupFrozen(name, isFrozen)) return
     if (isFrozen) return this.#stop(name, pid)
-    // Children continue first, so that no parent finds its child stopped.
-    this.#node.kill(SIGCONT, ...[...(this.#stopped.get(name) ?? [])].reverse())
-    this.forget(name)
+    this.continue(name)
   }
 
-  forget(name: string): void {
+  /** Continues the processes of a container that were sent SIGSTOP. */
+  continue(name: string): void {
+    // Children continue first, so that no parent finds its child stopped.
+    this.#node.kill(SIGCONT, ...[...(this.#stopped.get(name) ?? [])].sort((a, b) => b - a))
     this.#stopped.delete(name)
   }
 

@@ -32,6 +32,9 @@ function statOf(proc: string, pid: number): readonly number[] {
     .map(Number)
 }
 
+/** 0 if the process is gone. */
+export const parentOf = (proc: string, pid: number): number => statOf(proc, pid)[1] ?? 0
+
 /** Whether a process that was sent SIGSTOP runs no more code. One in an uninterruptible wait stops when it wakes. */
 export const isStopped = (proc: string, pid: number): boolean => !/^State:\s+[RS]/m.test(textOf(`${proc}/${pid}/status`))
 
@@ -39,7 +42,7 @@ export const isStopped = (proc: string, pid: number): boolean => !/^State:\s+[RS
 export const descendantsOf = (pid: number): ReadonlySet<number> => withDescendants('/proc', [pid])
 
 function withDescendants(proc: string, pids: readonly number[]): ReadonlySet<number> {
-  const parents = pidsIn(proc).map(one => [one, statOf(proc, one)[1]] as const)
+  const parents = pidsIn(proc).map(one => [one, parentOf(proc, one)] as const)
   const found = new Set(pids)
   for (const known of found) for (const [one, parent] of parents) if (parent === known) found.add(one)
   return found

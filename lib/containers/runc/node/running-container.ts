@@ -79,8 +79,9 @@ export class RunningContainer {
     return this.#process !== undefined
   }
 
-  signal(name: string | undefined): Promise<void> {
-    return this.task.use(process => process.signal(name === undefined ? this.#stopSignal : (signalNumber(name) ?? sigkill)))
+  async signal(name: string | undefined): Promise<void> {
+    await this.task.use(process => process.signal(name === undefined ? this.#stopSignal : (signalNumber(name) ?? sigkill)))
+    if (name === 'SIGKILL') this.#parts.cgroups.freezer.continue(this.#bundle.name) // runc must run to report the exit.
   }
 
   exec({ argv, tty, stdin }: Exec): Task {
@@ -208,7 +209,7 @@ export class RunningContainer {
       if (sharesProcesses) this.#killLeftovers(process).catch(() => undefined)
       const exitCode = await process.pipe(output)
       this.#process = undefined
-      this.#parts.cgroups.freezer.forget(this.#bundle.name)
+      this.#parts.cgroups.freezer.continue(this.#bundle.name)
       if (sharesProcesses) await this.#bundle.killProcesses()
       const isOom = exitCode !== 0 && this.#cgroup?.wasOomKilled() === true
       output.end({ exitCode, ...(isOom && { reason: 'OOMKilled' }), terminationMessage: this.#bundle.terminationMessage() })
