@@ -98,7 +98,7 @@ export class StatusWriter {
       if (reason === 'NotFound' || reason === 'Conflict') return
       if (!result.error.retryable) {
         this.#host.ctx.log('status refused', { pod: `${namespace}/${name}`, code, message })
-        return
+        continue // A newer status may be valid, as when an init container that ran again has completed.
       }
       this.#stale = true
       yield* sleep('real', retryMs)
