@@ -208,7 +208,9 @@ async function restartNode(t: Test, pod: TestPod, { name, capabilities }: Runtim
   if (!capabilities.programs) return
   if (isLong) {
     const before = await log()
-    await cluster.kabukiOk('chaos', 'shutdown', 'worker-1', '--for', '1s', '--wait')
+    await cluster.kabukiOk('chaos', 'shutdown', 'worker-1')
+    await until('the node is off', async () => (await cluster.kubectl('logs', pod.name)).code !== 0)
+    await cluster.kabukiOk('chaos', 'resume', 'worker-1')
     t.equal(await log(), before, 'a pod that a shutdown ended keeps its log')
   }
   await cluster.kubectlOk('delete', 'pod', pod.name)
