@@ -17,9 +17,11 @@ const hangMs = 7_000
 const folder = t.testdir()
 fs.writeFileSync(
   `${folder}/caller.mjs`,
-  `import { connect } from 'node:net'
+  `import { createSocket } from 'node:dgram'
+import { connect } from 'node:net'
 export default ({ http }) => http(80, request => new Promise(resolve => {
   const [, host, port] = new URL(request.url).pathname.split('/')
+  if (host === 'udp') return createSocket('udp4').close(() => resolve(new Response('')))
   const socket = connect(port, host, () => resolve(new Response('connected'), socket.destroy()))
   socket.on('error', ({ code }) => resolve(new Response(code)))
 })).then(() => new Promise(() => {}))`
@@ -65,6 +67,8 @@ for (const [name, works] of Object.entries(paths)) await until(`${name} works`, 
 for (const [fault, spared] of [
   ['worker-2', []],
   ['worker-2 --one-way', []],
+  ['pod/web', []],
+  ['pod/caller pod/web', ['direct', 'connect', 'service', 'ingress', 'hostNodePort', 'hostIngress']],
   ['worker-1 worker-2', ['hostNodePort', 'hostIngress']]
 ] as const)
   t.test(`clients wait during \`partition ${fault}\`, and go on when it heals`, async t => {
@@ -90,6 +94,13 @@ t.test("a connection through a third node's NodePort needs that node's link to t
   t.equal(await sh(`curl -s -m 2 ${url}`), '28')
   await cluster.kabukiOk('chaos', 'heal')
   t.ok(await waiting)
+})
+
+t.test('a fault warns about datagrams only after a module has used them', async t => {
+  const slow = () => cluster.kabukiOk('chaos', 'slow', 'pod/caller', '--for', '1ms')
+  t.notMatch(await slow(), /warning/)
+  await sh('curl -s caller/udp')
+  t.match(await slow(), /warning: the fault misses datagrams.*pod\/default\/caller/s)
 })
 
 t.test('a pod waits for the API during a partition', async t => {
