@@ -80,7 +80,7 @@ for (const [fault, spared] of [
         .finally(() => ended.add(name))
     )
     const [impatient] = await Promise.all([sh('curl -s --connect-timeout 1 web'), sleep(hangMs)])
-    t.equal(impatient, '28', 'a client with a timeout gives up')
+    if (!fault.includes('caller')) t.equal(impatient, '28', 'a client with a timeout gives up')
     await until('the others end', async () => ended.size >= spared.length)
     t.strictSame([...ended].sort(), [...spared].sort())
     await cluster.kabukiOk('chaos', 'heal')

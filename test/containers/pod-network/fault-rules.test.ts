@@ -79,7 +79,7 @@ const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
       'pods_1 { 10.244.1.2 }',
       'service_2: ip saddr @pods_0 accept; ip saddr @pods_1 accept; drop; accept',
       'into_3: ip saddr @pods_1 tcp dport 80 return; goto lost',
-      'policy_4: ip daddr . meta l4proto . th dport vmap { 10.96.0.5 . tcp . 80 : goto service_2 }; ip daddr vmap { 10.244.2.2 : jump into_3 }'
+      'policy_4: ip saddr & 0.0.0.255 == 0.0.0.255 return; ip daddr . meta l4proto . th dport vmap { 10.96.0.5 . tcp . 80 : goto service_2 }; ip daddr vmap { 10.244.2.2 : jump into_3 }'
     ]
   ],
   [
@@ -94,7 +94,7 @@ const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
     [
       'pods_0 { 10.244.1.2 }',
       'out_1: ip daddr 10.0.0.0/8 ip daddr != { 10.2.0.0/16 } return; drop',
-      'policy_2: ip saddr vmap { 10.244.1.2 : jump out_1 }'
+      'policy_2: ip saddr & 0.0.0.255 == 0.0.0.255 return; ip saddr vmap { 10.244.1.2 : jump out_1 }'
     ]
   ]
 ]
