@@ -36,6 +36,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   checkout: async () => (await import('./checkout.js')).checkout,
   versions: async () => (await import('./checkout.js')).versions,
   failover: async () => (await import('./failover.js')).failover,
+  outages: async () => (await import('./outages/outages.js')).outages,
   machines: async () => (await import('./machines.js')).machines,
   elections: async () => (await import('./elections.js')).elections,
   starvation: async () => (await import('./starvation.js')).starvation

@@ -1,0 +1,110 @@
+// The workload and the disruptions that both kabuki and upstream Kubernetes get.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { UpstreamCluster } from './upstream-cluster.js'
+
+export const clientNode = 'worker-1'
+export const targetNode = 'worker-3'
+export const nodeNames = [clientNode, 'worker-2', targetNode]
+
+export interface Disruption {
+  readonly name: string
+  /** Calls are counted for this long from its start. */
+  readonly windowMs: number
+  /** The control plane notices it only by missing heartbeats. */
+  readonly stopsHeartbeats?: true
+  /** The step of a kabuki experiment. */
+  readonly step: object
+  readonly inUpstream: (cluster: UpstreamCluster) => unknown
+}
+
+export interface Trial {
+  readonly calls: number
+  readonly failed: number
+  /** From the start of the first failed call until the call after the last one is due. */
+  readonly outageMs: number
+  /** Only those about the calls. */
+  readonly warnings: readonly string[]
+}
+
+export type RunTrial = (disruption: Disruption, round: number, rounds: number) => Promise<Trial>
+
+/** Starts a cluster, lets `use` run trials on it, and stops it. */
+export type Side = (use: (runTrial: RunTrial) => Promise<void>) => Promise<void>
+
+type Kubectl = (...words: string[]) => Promise<string>
+
+const newTemplate = { spec: { template: { metadata: { annotations: { revision: '2' } } } } }
+
+export const disruptions: readonly Disruption[] = [
+  {
+    name: 'A node dies',
+    windowMs: 65_000,
+    stopsHeartbeats: true,
+    step: { fault: { action: 'kill', targets: [targetNode], power: true, stayDown: true } },
+    inUpstream: cluster => cluster.powerOff(targetNode)
+  },
+  {
+    name: 'A node is partitioned',
+    windowMs: 65_000,
+    stopsHeartbeats: true,
+    step: { fault: { action: 'partition', targets: [targetNode] } },
+    inUpstream: cluster => cluster.node(targetNode).cut()
+  },
+  {
+    name: 'A pod is killed',
+    windowMs: 15_000,
+    step: { fault: { action: 'kill', targets: ['pod/app=web'], pick: 1 } },
+    inUpstream: cluster => cluster.killContainer(targetNode, 'web')
+  },
+  {
+    name: 'A node is drained',
+    windowMs: 15_000,
+    step: { drain: targetNode },
+    inUpstream: cluster => cluster.kubectl('drain', targetNode)
+  },
+  {
+    name: 'A rollout without preStop',
+    windowMs: 15_000,
+    step: { patch: 'deployment/web', with: newTemplate },
+    inUpstream: cluster => cluster.kubectl('patch', 'deployment/web', '--patch', JSON.stringify(newTemplate))
+  }
+]
+
+export const heartbeatMs = 10_000
+/** A shell command. A node's grace period counts from its last heartbeat, so the fault always comes midway between two. */
+export const untilMidHeartbeat = `{ kubectl -n kube-node-lease get lease ${targetNode} --watch-only 2>/dev/null & } | grep -q . &&
+  sleep ${heartbeatMs / 2_000}`
+
+/** A Service with one nginx pod on each node except the client's. */
+export function manifestsOf(image: string): object[] {
+  const [metadata, labels, hostname] = [{ name: 'web' }, { app: 'web' }, 'kubernetes.io/hostname']
+  const selector = { matchLabels: labels }
+  const nodeSelectorTerms = [{ matchExpressions: [{ key: hostname, operator: 'NotIn', values: [clientNode] }] }]
+  const spec = {
+    containers: [{ name: 'web', image, readinessProbe: { httpGet: { port: 80 }, periodSeconds: 2 } }],
+    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+    topologySpreadConstraints: [
+      { maxSkew: 1, topologyKey: hostname, whenUnsatisfiable: 'DoNotSchedule', nodeTaintsPolicy: 'Honor', labelSelector: selector }
+    ]
+  }
+  return [
+    { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 2, selector, template: { metadata: { labels }, spec } } },
+    { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: labels, ports: [{ port: 80 }] } }
+  ]
+}
+
+/** kube-proxy limits how often it writes its rules, so a disruption waits this long after the pods are ready. */
+export const settleMs = 3_000
+const pollMs = 500
+const recoveryMsMax = 120_000
+
+/** Waits until all nodes take pods, and removes the last trial's pods with their restart counts. */
+export async function resetWorkload(kubectl: Kubectl): Promise<void> {
+  const endMs = performance.now() + recoveryMsMax
+  while ((await kubectl('get', 'nodes', '-o=jsonpath={range .items[*]}{.metadata.name}{.spec.taints},{end}')) !== `${nodeNames},`) {
+    if (performance.now() > endMs) throw new Error(`a node is missing or tainted:\n${await kubectl('get', 'nodes')}`)
+    await sleep(pollMs)
+  }
+  await kubectl('delete', 'deployment/web', '--ignore-not-found', '--cascade=foreground', '--timeout=2m')
+}

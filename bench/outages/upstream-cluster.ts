@@ -1,0 +1,109 @@
+// A cluster of upstream's programs on the machines of a lab. No part of kabuki runs in it.
+//
+// The control plane runs with the flags that kubeadm gives it, but outside pods and without leader election. Each node has a kubelet,
+// containerd, and kube-proxy in iptables mode, all with their default timing. There is no cluster DNS.
+
+import * as path from 'node:path'
+import { parse } from 'yaml'
+import { folderOf, Lab, type Machine } from '../../build/lab/index.js'
+
+const controlPlane = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']
+const podSubnet = '10.244.0.0/16'
+const etcdUrl = 'http://127.0.0.1:2379'
+const kubeletKubeconfig = '/etc/kubernetes/kubelet.conf'
+const kubeletConfig = { apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration', clusterDNS: ['10.96.0.10'] }
+
+export class UpstreamCluster {
+  /** The machine of the control plane, where `kubectl` is the administrator. */
+  readonly plane: Machine
+  readonly #nodes = new Map<string, Machine>()
+
+  private constructor(plane: Machine) {
+    this.plane = plane
+  }
+
+  /** Why it cannot run here, if anything is missing. */
+  static obstacle(): string | undefined {
+    return Lab.obstacle([...controlPlane, 'kubeadm', 'kubectl', 'kube-proxy', 'iptables']) ?? Lab.nodeObstacle()
+  }
+
+  /** Resolves when the nodes have registered. The cluster ends with the lab. */
+  static async start(lab: Lab, nodeNames: readonly string[]): Promise<UpstreamCluster> {
+    const cluster = new UpstreamCluster(await lab.machine('plane'))
+    await cluster.#startControlPlane()
+    const kubeconfig = await cluster.plane.run('cat .kube/config')
+    for (const name of nodeNames) {
+      const node = await lab.node(name)
+      cluster.#nodes.set(name, node)
+      await node.run(`cat >${kubeletKubeconfig}`, { input: kubeconfig })
+      await node.run('mkdir -p /var/lib/kubelet; cat >/var/lib/kubelet/config.yaml', { input: JSON.stringify(kubeletConfig) })
+      startProxy(node)
+    }
+    for (const [name, node] of cluster.#nodes) {
+      const range = await cluster.plane.run(`until kubectl get node ${name} -o 'jsonpath={.spec.podCIDR}' | grep .; do sleep 1; done`)
+      for (const other of cluster.#nodes.values()) if (other !== node) other.route(range.trim(), node)
+    }
+    return cluster
+  }
+
+  readonly kubectl = (...words: string[]): Promise<string> => this.plane.run(['kubectl', ...words])
+
+  node(name: string): Machine {
+    return this.#nodes.get(name) as Machine
+  }
+
+  /** Kills all its processes. It boots again, but sends and receives no packet until it is reconnected. */
+  async powerOff(name: string): Promise<void> {
+    const node = this.node(name)
+    node.cut()
+    await node.kill()
+    startProxy(node)
+  }
+
+  async killContainer(nodeName: string, container: string): Promise<void> {
+    const find = `ctr -n k8s.io containers list --quiet 'labels."io.kubernetes.container.name"==${container}'`
+    await this.node(nodeName).run(`ctr -n k8s.io tasks kill --signal KILL "$(ctr -n k8s.io tasks list --quiet | grep -Fx "$(${find})")"`)
+  }
+
+  async #startControlPlane(): Promise<void> {
+    const { plane } = this
+    const config = {
+      apiVersion: 'kubeadm.k8s.io/v1beta4',
+      kind: 'ClusterConfiguration',
+      kubernetesVersion: (await plane.run('kubeadm version -o short')).trim(),
+      encryptionAlgorithm: 'ECDSA-P256',
+      etcd: { external: { endpoints: [etcdUrl] } },
+      networking: { podSubnet }
+    }
+    await plane.run(
+      `cat >kubeadm.json
+      for phase in certs kubeconfig control-plane; do kubeadm init phase $phase all --config kubeadm.json; done
+      mkdir .kube; cp /etc/kubernetes/super-admin.conf .kube/config`,
+      { input: JSON.stringify(config) }
+    )
+    plane.start([
+      path.join(folderOf('etcd', 'etcd-server', 'usr/bin'), 'etcd'),
+      '--listen-client-urls',
+      etcdUrl,
+      '--advertise-client-urls',
+      etcdUrl
+    ])
+    for (const program of controlPlane) {
+      const command: string[] = parse(await plane.run(`cat /etc/kubernetes/manifests/${program}.yaml`)).spec.containers[0].command
+      plane.start(command.map(word => word.replace('--leader-elect=true', '--leader-elect=false')))
+      await plane.run('until kubectl get --raw /readyz; do sleep 1; done')
+    }
+    await plane.run('until kubectl get serviceaccount default; do sleep 1; done')
+  }
+}
+
+/** The size of the connection table is a setting of the whole kernel, so kube-proxy must leave it alone. */
+function startProxy(node: Machine): void {
+  node.start([
+    'kube-proxy',
+    `--kubeconfig=${kubeletKubeconfig}`,
+    `--cluster-cidr=${podSubnet}`,
+    '--conntrack-max-per-core=0',
+    '--oom-score-adj=0'
+  ])
+}
