@@ -81,9 +81,7 @@ export async function bundle(): Promise<void> {
       { in: `${root}lib/system/threads/system-worker.js`, out: 'system-worker' },
       // What a pool of threads runs for `kabuki sim`.
       { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
-      { in: `${root}lib/simulation/node/store-seed.js`, out: 'store-seed' },
-      { in: `${root}lib/simulation/node/system-seed.js`, out: 'system-seed' },
-      { in: `${root}lib/simulation/node/cluster-seed.js`, out: 'cluster-seed' }
+      ...['store', 'system', 'cluster'].map(name => ({ in: `${root}lib/simulation/node/${name}-seed.js`, out: `${name}-seed` }))
     ],
     outdir,
     plugins: [...common.plugins, compiledUp, doorsFor(/\/dist\/(bin|lib\/faults|lib\/system\/threads)\/.*\.js$/)], // A command loads only what it calls.
