@@ -140,7 +140,7 @@ async function page(port: number): Promise<void> {
 
 /** The requests run at the same time, so each has its own connection and endpoint. */
 async function failedRequests(port: number): Promise<number> {
-  const request = async (): Promise<string> => (await fetch(`http://127.0.0.1:${port}/`, { signal: AbortSignal.timeout(2_000) })).text()
+  const request = async (): Promise<string> => (await fetch(`http://127.0.0.1:${port}/`, { signal: AbortSignal.timeout(10_000) })).text()
   const results = await Promise.allSettled(Array.from({ length: requestCount }, request))
   return results.filter(({ status }) => status === 'rejected').length
 }

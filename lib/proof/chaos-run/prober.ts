@@ -3,11 +3,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { BoundProbe } from '../experiment/index.js'
-import { type Probe, type ProbeAnswer, ProbeTally, probeEveryMs, withBaseline } from '../probe/index.js'
+import { type Probe, type ProbeAnswer, ProbeTally, probeEveryMs, underWayMax, withBaseline } from '../probe/index.js'
 import type { Target } from './target.js'
-
-/** With so many calls under way, the cluster's control does not answer: that says nothing of the Service. */
-const underWayMax = 100
 
 export type LiveProbe = BoundProbe & { readonly call: Probe }
 

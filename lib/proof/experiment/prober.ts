@@ -1,7 +1,7 @@
 // Calls a Service or the API at a steady rate, without waiting for earlier calls, and counts the responses.
 
 import { kindOf } from '../../faults/index.js'
-import { failure, type ProbeAnswer, ProbeTally, pauseWarnings, probeEveryMs, withBaseline } from '../probe/index.js'
+import { failure, type ProbeAnswer, ProbeTally, pauseWarnings, probeEveryMs, underWayMax, withBaseline } from '../probe/index.js'
 import type { ObjectName } from './condition.js'
 import type { BoundProbe, Single } from './experiment.js'
 import { type ApiCall, answerOf, type ExperimentHost, sleep, type Task } from './host.js'
@@ -79,7 +79,7 @@ export class Prober {
     for (let dueMs = 0; open.length > 0 || !isOver(); yield) {
       const atMs = Math.round(this.#host.nowMs() - beganMs)
       if (atMs >= dueMs && !isOver()) {
-        open.push({ atMs, task: this.#call() })
+        if (open.filter(({ answer }) => answer === undefined).length < underWayMax) open.push({ atMs, task: this.#call() })
         dueMs = atMs - (atMs % this.probe.everyMs) + this.probe.everyMs
       }
       for (const call of open) call.answer ??= call.task.next().value ?? undefined

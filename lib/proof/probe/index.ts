@@ -13,6 +13,7 @@ export {
   readPodProbe,
   readProbe,
   timedOut,
+  underWayMax,
   withBaseline
 } from './probe.js'
 export { probeLines } from './report.js'

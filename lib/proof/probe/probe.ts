@@ -44,6 +44,8 @@ export interface ProbeAnswer {
 export const probeEveryMs = 100
 /** A later answer counts as none. */
 export const probeTimeoutMs = 1_000
+/** A probe with this many unfinished calls starts no more. Calls end at their timeout, so only a stalled kabuki reaches it. */
+export const underWayMax = 60
 /** The status of a reply that is not HTTP. */
 export const notHttp = 0
 

@@ -47,6 +47,7 @@ interface Strike {
 }
 
 const outagesMax = 1_000
+const startedShareMin = 0.9
 const faultsMax = 1_000
 /** A call takes time, so a fault that begins just after it may still meet it. */
 const underWayMs = probeEveryMs / 2
@@ -67,6 +68,7 @@ export class ProbeTally {
   #backends: readonly Backend[] | undefined
   #degraded: ProbeReport['degraded'] = null
   #callsBeforeFailure = 0
+  #lastCallMs = 0
 
   constructor(everyMs = probeEveryMs) {
     this.#everyMs = everyMs
@@ -101,6 +103,7 @@ export class ProbeTally {
   called(atMs: number, answer: ProbeAnswer): void {
     const { isAnswered, why, tookMs, node } = answer
     this.observe(answer)
+    this.#lastCallMs = atMs
     if (tookMs !== undefined) this.#latency.add(tookMs)
     if (node !== undefined) this.#nodes.add(node)
     if (this.#degraded === null) this.#callsBeforeFailure = this.#calls
@@ -121,6 +124,8 @@ export class ProbeTally {
 
   report(): ProbeReport {
     const outages = this.#open === undefined ? [...this.#outages] : [...this.#outages, this.#open]
+    const due = Math.floor(this.#lastCallMs / this.#everyMs)
+    const late = `only ${this.#calls} of ${due} calls were started, because this machine is too busy: the figures may be wrong`
     return {
       calls: this.#calls,
       answered: this.#answered,
@@ -131,7 +136,7 @@ export class ProbeTally {
       degraded: this.#degraded,
       latencyMs: this.#latency.report(),
       nodes: [...this.#nodes],
-      warnings: [...this.#warnings]
+      warnings: [...this.#warnings, ...(this.#calls < startedShareMin * due ? [late] : [])]
     }
   }
 

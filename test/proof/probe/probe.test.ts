@@ -50,6 +50,13 @@ t.test('latency percentiles include timeouts, but not refusals', async t => {
   t.strictSame(tally.report().latencyMs, { p50: 50, p90: 90, p95: 95, p99: 99, max: 1000 })
 })
 
+t.test('a probe warns if it could not keep its rate', async t => {
+  const tally = called(new ProbeTally(), '.....')
+  t.strictSame(tally.report().warnings, [])
+  tally.called(2_000, { isAnswered: true, why: '' })
+  t.match(tally.report().warnings[0], /^only 6 of 20 calls were started/)
+})
+
 t.test('the default client avoids faults, and warns about the running nodes that it avoids', async t => {
   const nodes = (first: object) => ['a', 'b', 'c'].map(name => ({ name, isRunning: true, ...(name === 'a' && first) }))
   t.strictSame(chooseCaller(undefined, nodes({ isRunning: false }), []), { node: 'b', warnings: [] })

@@ -102,7 +102,7 @@ export async function serveControl(
   try {
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
-      server.listen(socketPath, resolve)
+      server.listen(socketPath, connectionsMax, resolve)
     })
   } finally {
     process.umask(mask)
