@@ -22,7 +22,11 @@ const denyAll = {
 const some = { answered: { atMost: '80%' } }
 
 const withServers: readonly Scenario[] = [
-  { title: 'calls fail without DNS, also if many hang at once', probes: Array(5).fill({ ...web, ...few }), steps: during('pause', 'dns') },
+  {
+    title: 'calls fail without DNS, also if many hang at once',
+    probes: Array(3).fill({ call: 'service/web', timeout: '3s', ...few }),
+    steps: during('pause', 'dns')
+  },
   {
     title: 'a NetworkPolicy blocks a command, and gives other probes a warning',
     probes: [

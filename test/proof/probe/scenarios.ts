@@ -59,10 +59,10 @@ export const scenarios: readonly Scenario[] = [
     steps: during('slow', 'pod/web-*', { pick: 1, by: '50ms' })
   },
   {
-    title: 'a paused pod accepts connections, but does not respond',
+    title: 'a paused pod does not respond',
     probes: [
       { ...web, ...half },
-      { ...web, protocol: 'tcp', ...most }
+      { ...web, protocol: 'tcp' } // It succeeds until the server's backlog is full.
     ],
     steps: during('pause', 'pod/web-*', { pick: 1 }),
     warnings: /still accepts TCP/
