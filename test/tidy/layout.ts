@@ -23,7 +23,7 @@ const of = (district: string, names: string): string[] => names.match(/\S+/g)?.m
 
 /** From the bottom up. The rows of `layout` keep this order, so no import runs upward between districts. */
 export const districts: readonly string[] = [
-  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'faults', 'proof', 'system', 'page', 'plan'].map(name => `lib/${name}`),
+  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'plan', 'faults', 'proof', 'system', 'page'].map(name => `lib/${name}`),
   'actors',
   ...['simulation', 'cluster', 'testing'].map(name => `lib/${name}`),
   ...['lib', 'bin', 'build', 'examples', 'bench', 'test']
