@@ -11,6 +11,7 @@ probes:
   - call: service/one
     longestOutage: { atLeast: 2s }
   - call: service/three
+    timeout: 5s
     answered: { atLeast: 99% }
     longestOutage: { atMost: 1s }
 always:
