@@ -1,9 +1,7 @@
 // Notices when a module uses sockets whose data Node moves in native code. Link faults cannot hold that data back, so they warn about it.
 
-import dgram from 'node:dgram'
-import http2 from 'node:http2'
 import { syncBuiltinESMExports } from 'node:module'
-import tls from 'node:tls'
+import type { ConnectionOptions } from 'node:tls'
 import { bypassName, type Network } from '../../../io/network/index.js'
 import type { Bypass } from '../../../io/sockets/index.js'
 
@@ -20,7 +18,11 @@ export function reportBypasses({ services }: Network, address: string): void {
       }
     })
   }
-  const hasSocket = (args: unknown[]): boolean => args.some(arg => Boolean((arg as tls.ConnectionOptions | null)?.socket))
+  const hasSocket = (args: unknown[]): boolean => args.some(arg => Boolean((arg as ConnectionOptions | null)?.socket))
+  // The bundle replaces imports of these modules with lazy copies, which the user's module does not see.
+  const dgram = process.getBuiltinModule('node:dgram')
+  const http2 = process.getBuiltinModule('node:http2')
+  const tls = process.getBuiltinModule('node:tls')
   dgram.createSocket = watched(dgram.createSocket, 'datagrams sent with node:dgram')
   http2.connect = watched(http2.connect, 'open node:http2 sessions')
   tls.connect = watched(tls.connect, 'connections that were upgraded to TLS', hasSocket)

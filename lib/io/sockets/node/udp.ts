@@ -8,8 +8,8 @@ import { carryDatagram, type Network, type Route } from '../../network/index.js'
 import type { Destination, ListenOptions, SocketAddress } from '../index.js'
 import type { Hearing } from './hearing.js'
 
-/** The original function. A module's thread replaces it later, to notice the module's own sockets. */
-export const { createSocket } = dgram
+/** Avoids `dgram.createSocket`, which a module's thread watches to notice the module's own sockets. */
+export const createSocket = (type: dgram.SocketType): dgram.Socket => Reflect.construct(dgram.Socket, [type])
 
 export const sessionIdleMs = 30_000 // As nf_conntrack_udp_timeout.
 const waitingMax = 16 // Datagrams kept while nobody said yet where they go.
