@@ -9,6 +9,19 @@ import { integerBelow } from '../../../lib/runtime/std/index.js'
 import { Cluster, setImage } from './cluster.js'
 import type { FakeNodeProtocol } from './fake-node.js'
 
+t.test('a silent node becomes Unknown within one check after its grace period', async t => {
+  const cluster = new Cluster({ seed: 8 })
+  const { world } = cluster
+  world.run(world.nowMs + 30_000)
+  const lease = () => cluster.all(resources.leases).find(({ metadata }) => metadata.name === 'n1')?.metadata.resourceVersion
+  const before = lease()
+  cluster.until('a heartbeat', () => lease() !== before)
+  world.client.tell('worker/node' as Ref<FakeNodeProtocol>, 'silence', ['n1'])
+  const isUnknown = ({ status }: Node): boolean => status?.conditions?.[0]?.status === 'Unknown'
+  const lostMs = cluster.until('Unknown', () => cluster.all<Node>(resources.nodes).some(isUnknown), 120_000)
+  t.ok(lostMs >= 49_900 && lostMs <= 55_100, `${lostMs} ms of virtual time`)
+})
+
 // Its pods are marked not ready once, as upstream does: marked at each change, they set a living kubelet and the controller against each
 // other, 7,900 writes a minute.
 t.test('a silent node: Unknown, tainted, its pods unready, then evicted; all of it undone when it is back', async t => {

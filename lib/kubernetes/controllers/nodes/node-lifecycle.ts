@@ -167,7 +167,8 @@ class NodeLifecycleController {
     const graceMs = reports ? options.nodeMonitorGracePeriodMs : options.nodeStartupGracePeriodMs
     // A node that never reported is given the time since it was created.
     const sinceMs = reports ? beat.seenMs : Math.min(beat.seenMs, parseTime(node.metadata.creationTimestamp ?? '') ?? beat.seenMs)
-    return nowMs > sinceMs + graceMs
+    // Real timers fire slightly late, so the check that is due at the end of the grace period finds it over. Virtual timers are exact.
+    return nowMs >= sinceMs + graceMs
   }
 
   /** Answers the node as it is now. */
