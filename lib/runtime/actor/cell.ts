@@ -294,6 +294,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
       this.effects.push(this.#reply('failure', envelope, error))
       return
     }
+    if (envelope.body === true) sink.consumerIdled(envelope.count)
     if (!sink.took(envelope.count)) return
     const waiting = this.#outlets.release(sink)
     this.#turn(envelope, () => {

@@ -37,6 +37,7 @@ export interface Envelope {
   /** The request's number within that life. 0 means none. */
   readonly id: number
   readonly type: string
+  /** For credit: true if the consumer has timed out waiting for items. */
   readonly body: unknown
   /** For ask and open: the remaining timeout in ms (0 is none). For items and end: items sent before. For credit: items taken so far. */
   readonly count: number

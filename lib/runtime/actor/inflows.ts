@@ -95,7 +95,7 @@ export class Inflows {
     const inflow = this.#inflows.get(wait.id)
     if (inflow !== undefined) {
       inflow.reader = undefined
-      this.#tellCredit(wait.id, inflow.arrivals) // Told again while idle: a lost notice, or a lost producer, shows.
+      this.#tellCredit(wait.id, inflow.arrivals, true) // This repairs a lost credit, and reveals a lost producer or lost items.
     }
     this.#consumer.resume(wait.run as Run, { kind: 'idle' })
   }
@@ -115,7 +115,8 @@ export class Inflows {
 
   #read(inflow: Inflow): void {
     const wait = inflow.reader
-    if (wait === undefined) return
+    // A duplicate or an empty batch brings nothing to read.
+    if (wait === undefined || (inflow.arrivals.empty && inflow.arrivals.ended === undefined)) return
     inflow.reader = undefined
     this.#waits.disarm(wait)
     this.#consumer.resume(wait.run as Run, this.#batch(wait.id, inflow.arrivals))
@@ -131,9 +132,9 @@ export class Inflows {
     return { kind: 'items', items }
   }
 
-  #tellCredit(id: number, arrivals: Arrivals): void {
+  #tellCredit(id: number, arrivals: Arrivals, isIdle?: true): void {
     const { address: from, life, effects } = this.#consumer
     const count = arrivals.told()
-    effects.push({ kind: 'credit', from, to: arrivals.producer, life, id, type: '', body: undefined, count, stamp: 0 })
+    effects.push({ kind: 'credit', from, to: arrivals.producer, life, id, type: '', body: isIdle, count, stamp: 0 })
   }
 }

@@ -80,6 +80,11 @@ export class SinkState implements Sink<unknown> {
     return true
   }
 
+  /** The consumer has read all that arrived. If more was sent, an empty batch lets it find the gap without waiting for the next item. */
+  consumerIdled(taken: number): void {
+    if (taken < this.#sent) this.#send('items', [], this.#sent)
+  }
+
   #touch(): void {
     this.#touched = true
     this.#creditBefore = this.credit

@@ -151,6 +151,20 @@ export const streams: readonly Case[] = [
     }
   },
   {
+    name: 'an idle consumer learns that the last items were lost, although no more follow',
+    async run(t, h) {
+      await both(h)
+      await play(h, a, { do: 'open', to: b, body: { items: forever, how: 'flow' }, window: 4, tag: 'f', idleMs: 10 })
+      await h.until('items', () => read(h).length > 8)
+      await h.setLinks({ 'm2>m1': { loss: 1 } })
+      const idleBefore = linesOf(h, a, 'idle').length
+      await h.until('the window is lost', () => linesOf(h, a, 'idle').length > idleBefore + 3)
+      await h.setLinks({})
+      await h.until('the failure', () => linesOf(h, a, 'failed').length === 1)
+      t.hasStrict(linesOf(h, a, 'failed'), [{ fields: { code: 'gap' } }])
+    }
+  },
+  {
     name: 'whatever is lost, no stream goes on or ends as if it were whole',
     needs: 'skipTime', // Each stream whose acceptance is lost waits five seconds.
     async run(t, h) {
