@@ -21,7 +21,7 @@ import type { ClusterActors, ClusterInfo } from '../cluster-info.js'
 import { wipeDisk } from '../data-dir.js'
 import { ApiRules } from './api-rules.js'
 import { corrupt, imposeDisks } from './disk-faults.js'
-import { setLinks, stoppedNodes } from './links.js'
+import { placeMachines, setLinks, stoppedNodes } from './links.js'
 import { actOnPod, imposePods } from './pod-faults.js'
 import { Survey } from './survey.js'
 import { setTraffic } from './traffic.js'
@@ -100,11 +100,12 @@ export class ClusterHost extends ThreadsHost {
 
   protected override imposers(): Imposers {
     const cluster = this.#cluster
+    const foreign = this.#survey.foreign.hitBy(Object.keys(this.imposed.links))
     return {
       ...super.imposers(),
       api: rules => this.#rules.enforce(rules),
-      links: links => setLinks(cluster, links, this.#survey.foreign.hitBy(Object.keys(links))),
-      traffic: rules => setTraffic(cluster, rules),
+      links: links => setLinks(cluster, links, foreign),
+      traffic: rules => Promise.all([placeMachines(cluster, foreign), setTraffic(cluster, rules)]),
       disks: disks => imposeDisks(cluster.runtime, disks),
       pods: pods => imposePods(cluster, pods),
       gone: (gone, before) => this.#startInstances(before.filter(machine => !gone.includes(machine)))

@@ -11,10 +11,16 @@ import type { Node } from './foreign-nodes.js'
 
 /** `links`: by `from>to`. `foreign`: the nodes among their ends that run elsewhere. */
 export async function setLinks(
-  { runtime, plan }: ClusterActors,
+  cluster: ClusterActors,
   links: Readonly<Record<string, LinkCondition>>,
   foreign: readonly Node[]
 ): Promise<void> {
+  // Each thread receives the two in this order.
+  await Promise.all([placeMachines(cluster, foreign), cluster.runtime.setFaults(networkFaultsOf(links))])
+}
+
+/** Tells all threads which machines the addresses of API servers and real nodes belong to. No link fault reaches them until then. */
+export async function placeMachines({ runtime, plan }: ClusterActors, foreign: readonly Node[]): Promise<void> {
   const apiservers = plan.machines.flatMap(({ children }) => children).filter(({ actor }) => actor === 'apiserver')
   const servers = apiservers.flatMap(({ address, args }) => {
     const { listen, advertised } = args as PlannedArgs['apiserver']
@@ -32,12 +38,7 @@ export async function setLinks(
     const addresses = addressesOf(node).filter(address => !own.includes(address))
     return { name, commonName: `system:node:${name}`, ranges: [...addresses, ...(node.spec?.podCIDRs ?? [])] }
   })
-  // Each thread takes the three in this order.
-  await Promise.all([
-    placeServers(runtime, Object.fromEntries([...kubelets, ...servers])),
-    placeForeign(runtime, machines),
-    runtime.setFaults(networkFaultsOf(links))
-  ])
+  await Promise.all([placeServers(runtime, Object.fromEntries([...kubelets, ...servers])), placeForeign(runtime, machines)])
 }
 
 /** A node counts as stopped if a fault holds its kubelet, its kube-proxy and its container runtime. */

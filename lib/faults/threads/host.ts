@@ -94,6 +94,10 @@ export class ThreadsHost implements FaultHost {
     return this.#imposed.gone.includes(machine)
   }
 
+  protected get imposed(): Conditions {
+    return this.#imposed
+  }
+
   protected imposers(): Imposers {
     const runtime = this.#runtime
     return {
