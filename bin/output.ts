@@ -27,10 +27,14 @@ export function forgiveReaders(): void {
 export const asStarted = (text: string): string =>
   /^kabuki\b|kabuki\.js up/.test(process.env.npm_lifecycle_script ?? '') ? text.replace(/(`|^ +)kabuki (?=[a-z])/gm, '$1npx kabuki ') : text
 
-/** Prints an error on stderr: wrapped on a terminal, and unwrapped in a pipe so that it can be searched. */
+/** Text stays unwrapped in a pipe, so that it can be searched. */
+export const foldedOnTerminal = (text: string, { isTTY, columns }: NodeJS.WriteStream = process.stdout): string =>
+  isTTY ? folded(text, columns || widthDefault) : text
+
+/** Prints an error on stderr. */
 export function fail(error: unknown, told?: () => void): void {
   const text = printable(asStarted(`kabuki: ${failureText(error)}`))
-  writeError(`${process.stderr.isTTY ? folded(text, process.stderr.columns || widthDefault) : text}\n`, told)
+  writeError(`${foldedOnTerminal(text, process.stderr)}\n`, told)
 }
 
 export const usageFault = (text: string): string =>

@@ -25,6 +25,13 @@ const runtimeNouns: Readonly<Record<RuntimeName, string>> = {
   simulated: 'simulated containers'
 }
 
+/** For example, `real containers and JS modules`. */
+export const containersOf = (runtimes: readonly RuntimeName[], nouns: Partial<typeof runtimeNouns> = {}): string =>
+  runtimes
+    .map(runtime => nouns[runtime] ?? runtimeNouns[runtime])
+    .join(', ')
+    .replace(/, ([^,]+)$/, ' and $1')
+
 /**
  * Returns a warning about those of the `missed` runtimes that the cluster has, if the fault hits a node or a pod. It does not depend on the
  * pods that run now: more may start while the fault lasts, and a fault must also work while the API is down.
@@ -37,8 +44,8 @@ export function runtimeWarnings(
 ): string[] {
   const names = new Set([...hit.machines, ...hit.sides.flat(), ...hit.parts.map(({ name }) => name)])
   const hitsPods = hit.selections.length + hit.pods.length > 0 || machines.some(({ name, isNode }) => isNode && names.has(name))
-  const nouns = missed.filter(runtime => runtimes.includes(runtime)).map(runtime => runtimeNouns[runtime])
-  return hitsPods && nouns.length > 0 ? [describe(nouns.join(', ').replace(/, ([^,]+)$/, ' and $1'))] : []
+  const present = missed.filter(runtime => runtimes.includes(runtime))
+  return hitsPods && present.length > 0 ? [describe(containersOf(present))] : []
 }
 
 export const podWarnings = (missed: readonly PodInfo[], reason: string): string[] =>

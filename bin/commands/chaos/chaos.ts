@@ -1,6 +1,7 @@
 // `kabuki chaos` injects a fault into the running cluster, or ends one.
 
 import type { Fault, Injected } from '../../../lib/faults/index.js'
+import { foldedOnTerminal } from '../../output.js'
 import { call, print } from '../call.js'
 import type { WaitOptions } from './wait.js'
 
@@ -9,5 +10,5 @@ export async function chaos(fault: Fault, options: WaitOptions & { readonly wait
   if (options.wait === true) return (await import('./wait.js')).injectAndWait(fault, options, inject)
   if (options.timeout !== undefined) throw new Error('--timeout only applies to --wait: add --wait, or use --for to limit the fault')
   const answer = await inject()
-  print(options, answer, answer.done)
+  print(options, answer, foldedOnTerminal(answer.done))
 }

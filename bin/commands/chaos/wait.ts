@@ -7,6 +7,7 @@ import { lagMsMax } from '../../../lib/page/stream/index.js'
 import { type FaultAccount, isSettled } from '../../../lib/page/views/index.js'
 import { milestoneLines, StoryLines, storyJson, verdictLines } from '../../format/story.js'
 import { Interruption } from '../../interruption.js'
+import { foldedOnTerminal } from '../../output.js'
 import { type CommandOptions, call, print } from '../call.js'
 import { pageOf } from '../dashboard.js'
 import { Follower } from './follower.js'
@@ -34,7 +35,7 @@ export async function injectAndWait(fault: Fault, options: WaitOptions, inject: 
     const injected = await inject()
     const say = (lines: readonly string[]): void =>
       void (options.output !== 'json' && lines.length > 0 && print(options, {}, lines.join('\n')))
-    say([injected.done])
+    say([foldedOnTerminal(injected.done)])
     const lines = new StoryLines()
     const timeoutMs = options.timeout ?? (fault.forMs ?? 0) + recoveryMs
     const untilMs = performance.now() + timeoutMs + lagMsMax

@@ -5,6 +5,7 @@ import { type KindNames, names, ownGroup } from '../../kubernetes/names/index.js
 import { type FaultBase, FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
 import { camelCase, exactDuration, type FaultOption, percent } from '../options.js'
+import { runtimeWarnings } from '../warnings.js'
 import { namesOf, untilOf } from '../words.js'
 
 export interface ApiOptions {
@@ -100,6 +101,8 @@ export const api: FaultKind<'api', ApiOptions> = {
     const silent = hit.parts.find(({ kind, name }) => kind !== 'machine' && !asks(name))
     return silent && `${silent.name} is not an API client: name a machine, a controller, a scheduler or a kubelet, or use --user`
   },
+  warnings: ({ hit }, topology) =>
+    runtimeWarnings(hit, topology, ['simulated'], containers => `nodes with ${containers} have no kube-proxy for the rule to hit`),
   impose(conditions, { id, fault, hit }) {
     const { user, group, verb, resource, namespace, name, changes, nth, times, share, seed } = fault
     const from = hit.parts.length === 0 ? undefined : hit.parts.map(part => part.name)

@@ -19,6 +19,7 @@ import {
   runningRefusal,
   whomOf
 } from './pod-options.js'
+import { proxyWarnings } from './proxy-warnings.js'
 
 export interface KillOptions extends OfContainer {
   readonly stayDown?: boolean
@@ -44,13 +45,7 @@ export const kill: FaultKind<'kill', KillOptions> = {
   },
   warnings(aimed, topology) {
     const { fault, hit } = aimed
-    if (fault.power === true)
-      return runtimeWarnings(
-        hit,
-        topology,
-        ['runc', 'program', 'stand-in'],
-        containers => `the volumes of ${containers} lose no unsynced data`
-      )
+    if (hit.parts.length > 0) return [...(fault.power === true ? volumeWarnings(aimed, topology) : []), ...proxyWarnings(aimed, topology)]
     if (isKeptFromRunning(aimed)) return containerWarnings(aimed)
     const running = new Set(runningOf(aimed))
     const missed = hit.pods.filter(pod => !running.has(pod) && pod.hasEnded !== true)
@@ -86,6 +81,9 @@ export const kill: FaultKind<'kill', KillOptions> = {
 export function downMsOf({ stayDown, forMs, power }: KillOptions & { readonly forMs?: number | undefined }): number | undefined {
   return stayDown === true ? undefined : (forMs ?? (power === true ? bootMs : undefined))
 }
+
+const volumeWarnings = ({ hit }: Aimed, topology: Topology): string[] =>
+  runtimeWarnings(hit, topology, ['runc', 'program', 'stand-in'], containers => `the volumes of ${containers} lose no unsynced data`)
 
 function isKeptFromRunning({ fault, hit }: Aimed<KillOptions>): boolean {
   return hit.selections.length > 0 && fault.forMs !== undefined

@@ -5,7 +5,7 @@ import type { FaultKind } from '../kind.js'
 import { type FaultOption, percent } from '../options.js'
 import { imposeOnLinks } from '../traffic.js'
 import { sidesOf, untilOf } from '../words.js'
-import { linkWarnings } from './link-warnings.js'
+import { datagramWarnings, linkWarnings } from './link-warnings.js'
 
 export interface OneWay {
   readonly oneWay?: boolean
@@ -22,7 +22,7 @@ export function byChance(field: 'loss' | 'duplicate' | 'reorder', fate: string):
   return {
     takes: 'link',
     options: { share: { type: 'share', flag: 'share', help: `the fraction of messages that are ${fate}`, default: 0.1 }, oneWay },
-    warnings: linkWarnings,
+    warnings: (aimed, topology) => [...linkWarnings(aimed, topology), ...(field === 'loss' ? [] : datagramWarnings(aimed, topology))],
     impose: (conditions, { fault, hit }) => imposeOnLinks(conditions, hit, { [field]: fault.share }),
     done: aimed => `${which(aimed.fault, sidesOf(aimed.hit))} are ${fate} ${untilOf(aimed)}`,
     sentence: fault => `You cause ${which(fault, fault.targets)} to be ${fate}`

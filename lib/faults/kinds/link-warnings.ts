@@ -11,7 +11,8 @@ export function linkWarnings({ hit }: Aimed, topology: Topology): string[] {
   const onHostNetwork = hit.pods.filter(({ hostNetwork }) => hostNetwork === true)
   const ownConnections = (programs: string): string =>
     `${programs} use the host's network: the fault hits only calls to their pods, and to Services in their variables and arguments`
-  const noTraffic = (containers: string): string => `${containers} have no traffic: only an experiment's probes see the fault`
+  const noTraffic = (containers: string): string =>
+    `${containers} have no traffic: only an experiment's probes in the simulator see the fault`
   return [
     ...podWarnings(onHostNetwork, 'have hostNetwork'),
     ...bypassWarnings(hit, topology),
@@ -19,6 +20,15 @@ export function linkWarnings({ hit }: Aimed, topology: Topology): string[] {
     ...(isPodLink(hit) ? runtimeWarnings(hit, topology, ['simulated'], noTraffic) : [])
   ]
 }
+
+/** Only real containers have UDP sockets whose every datagram can be duplicated or reordered. */
+export const datagramWarnings = ({ hit }: Aimed, topology: Topology): string[] =>
+  runtimeWarnings(
+    hit,
+    topology,
+    ['stand-in', 'module', 'program', 'simulated'],
+    containers => `TCP hides this fault, and ${containers} may not see it over UDP either: use real containers`
+  )
 
 /** A sender at either end counts, and "all others" includes every sender. */
 function bypassWarnings({ sides }: Hit, { bypasses = [] }: Topology): string[] {

@@ -17,6 +17,7 @@ import {
   runningRefusal,
   whomOf
 } from './pod-options.js'
+import { proxyWarnings } from './proxy-warnings.js'
 
 export const pause: FaultKind<'pause', OfContainer> = {
   name: 'pause',
@@ -25,7 +26,7 @@ export const pause: FaultKind<'pause', OfContainer> = {
   options: { container },
   refusal: (aimed, topology) =>
     aimed.hit.pods.length === 0 ? containerRefusal(aimed) : (podsRefusal(aimed) ?? runningRefusal(aimed, topology)),
-  warnings: containerWarnings,
+  warnings: (aimed, topology) => [...containerWarnings(aimed), ...proxyWarnings(aimed, topology)],
   holds: ({ hit }) => hit.parts.map(({ name }) => name),
   impose(conditions, aimed) {
     addEffect(conditions.parts, aimed.hit.held, 'isPaused')

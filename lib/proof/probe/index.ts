@@ -1,7 +1,7 @@
 // Probes call a Service or run a command continuously during faults, and report what a client saw. This folder does no I/O.
 
 export { backendsOf } from './backends.js'
-export { type Caller, type CallerNode, chooseCaller } from './caller.js'
+export { type CallerNode, chooseCaller } from './caller.js'
 export { commandTarget, judgeCommand } from './command.js'
 export { percentiles } from './latency.js'
 export {
