@@ -62,6 +62,11 @@ const recipes = {
       cat >kube-proxy <<'END'\n${proxyStart}\nEND\nchmod +x kube-proxy`,
     config: { Cmd: ['kube-proxy'] }
   },
+  // Node from the PATH, with the libraries that it loads.
+  node: {
+    script: `mkdir opt; cp "$(node -p process.execPath)" opt/node; ldd opt/node | grep -o '/[^ ]*' | xargs cp -L --parents -t .`,
+    config: { Entrypoint: ['/opt/node'] }
+  },
   redis: {
     packages: ['redis-tools'],
     script: 'mkdir -m 700 data; mkdir -p opt; ln -s /usr/bin/redis-check-rdb opt/redis-server',

@@ -8,6 +8,7 @@ import { camelCase, catalogue } from '../../lib/faults/index.js'
 import { versionVariable } from '../../lib/kubernetes/gates/index.js'
 import { defaultShape } from '../../lib/plan/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
+import { effectsTable } from '../faults/effects/outcomes.js'
 import { zooPage } from '../zoo/table.js'
 import { commandsPage } from './commands.js'
 
@@ -44,6 +45,12 @@ t.test('docs/reference/commands.md is what the program says', async t => {
 t.test('docs/contributing/zoo.md lists the planted bugs', async t => {
   if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/contributing/zoo.md', zooPage())
   t.equal(read('docs/contributing/zoo.md'), zooPage(), 'it is current; `npm run docs` generates it')
+})
+
+t.test('docs/reference/faults.md shows the observed effects of faults', async t => {
+  const page = read('docs/reference/faults.md').replace(/^\|Fault\|Target\|.*(\n\|.*)*/m, effectsTable)
+  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/reference/faults.md', page)
+  t.ok(read('docs/reference/faults.md').includes(effectsTable()), 'it is current; `npm run docs` generates it')
 })
 
 // startCluster ---------------------------------------------------------------------------------------

@@ -52,7 +52,7 @@ export function* playExperiment(experiment: Experiment, options: PlayOptions): G
   return { ...(run.report as Report), hash: world.trace.hash }
 }
 
-class SimulatedHost implements ExperimentHost {
+export class SimulatedHost implements ExperimentHost {
   readonly name = 'simulator'
   readonly cluster: SimulatedCluster
   readonly #nodes: readonly string[]

@@ -1,0 +1,27 @@
+// Checks the effect of every fault, on every kind of target and in every runtime, with programs that observe it from inside pods.
+
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import t from 'tap'
+import { runtimeNames } from '../../lib/faults/index.js'
+import { runCells } from '../faults/effects/cells.js'
+import { ThreadsBackend } from '../faults/effects/threads-backend.js'
+import { unlessLong } from '../long.js'
+import { portStart } from './cluster.js'
+import { startRegistry } from './containers/registry.js'
+import { whyNoContainers } from './containers/system.js'
+
+const cache = fs.mkdtempSync(`${tmpdir()}/kabuki-cache-`)
+process.env.XDG_CACHE_HOME = cache
+t.teardown(() => fs.rmSync(cache, { recursive: true, force: true }))
+
+// A cell mostly waits for real time to pass, so the runtimes run side by side.
+t.jobs = runtimeNames.length
+for (const [at, runtime] of runtimeNames.entries()) {
+  const skip = unlessLong || (runtime === 'runc' && whyNoContainers()) || false
+  t.test(`${runtime}: each fault shows its effect, is rejected, or warns`, { skip, timeout: 3_600_000 }, async t => {
+    const registry = runtime === 'runc' ? await startRegistry(['node']) : undefined
+    t.teardown(() => registry?.stop())
+    await runCells(t, runtime, () => new ThreadsBackend(runtime, registry?.image('node')).start(portStart + 10 * at))
+  })
+}

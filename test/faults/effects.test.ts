@@ -1,0 +1,19 @@
+// Checks the effect of every fault on pods in the simulator. test/e2e/fault-effects.test.ts does so for the runtimes on threads.
+
+import t from 'tap'
+import { catalogue } from '../../lib/faults/index.js'
+import { isLong } from '../long.js'
+import { runCells } from './effects/cells.js'
+import { variants } from './effects/expectations.js'
+import { simulatorBackend } from './effects/simulator-backend.js'
+
+t.test('every fault of the catalogue has expectations', async t => {
+  t.strictSame(
+    Object.keys(variants),
+    catalogue.flatMap(({ name, mends }) => (mends ? [] : name))
+  )
+})
+
+t.test('each fault shows its effect, is rejected, or warns', { timeout: 600_000 }, t =>
+  runCells(t, 'simulator', async () => simulatorBackend(), isLong ? /^/ : /(down|pause|partition|slow) on (node|pod)$/)
+)

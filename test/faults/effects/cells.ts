@@ -1,0 +1,134 @@
+// Runs every fault of the catalogue against every kind of target, in one runtime. A cell passes if the fault is rejected, or if each
+// expected symptom either appears or is named by a warning. ONLY=REGEXP selects cells by their titles.
+
+import type { Test } from 'tap'
+import { catalogue, type FaultKind, type Injected, readFault } from '../../../lib/faults/index.js'
+import { rows } from '../table/table.js'
+import { type Expectation, inComponents, type TargetKind, targets, type Variant, variants } from './expectations.js'
+import { type Outcome, outcomeOf, record } from './outcomes.js'
+import { reports, type Symptom } from './symptoms.js'
+import { type Backend, Testbed } from './testbed.js'
+
+interface Cell {
+  readonly name: string
+  readonly target: TargetKind
+  readonly variant: Variant
+  readonly fault: { readonly action: string }
+}
+
+/** Less than a node's grace period, after which its pods would leave their Services even if the fault had missed them. */
+const roundsMax = 25
+/** How long a symptom that a warning excuses still gets to appear. */
+const excusedRoundsMax = 7
+
+/** These faults hit the whole machine of a component that is named, which ../table checks. */
+const hitsMachine = ({ takes }: FaultKind, target: string): boolean =>
+  !takes.startsWith('part') && !/^(future )?pod$/.test(takes) && target.startsWith('kube')
+
+/** hostNetwork changes only the path of a pod's traffic. */
+const isLikeAnyPod = ({ takes, name }: FaultKind, target: string): boolean =>
+  target.startsWith('hostNetwork') && takes !== 'link' && name !== 'kill'
+
+const allCells: readonly Cell[] = (Object.keys(targets) as TargetKind[]).flatMap(target =>
+  catalogue
+    .filter(kind => kind.mends !== true && !hitsMachine(kind, target) && !isLikeAnyPod(kind, target))
+    .flatMap(({ name: action }) =>
+      (variants[action] ?? [{ on: {} }]).map(variant => ({
+        name: `${action} ${variant.flags ?? ''}`.trim(),
+        target,
+        variant,
+        fault: { action, targets: [targets[target], ...(variant.word ? [variant.word] : [])], ...variant.options }
+      }))
+    )
+)
+
+export async function runCells(t: Test, runtime: string, start: () => Promise<Backend>, selected = /^/): Promise<void> {
+  let testbed: Testbed | undefined
+  const prepared = async ({ target }: Cell): Promise<Testbed> => {
+    if (testbed === undefined) {
+      testbed = new Testbed(await start())
+      await testbed.deploy()
+    }
+    await testbed.prepare(target.startsWith('hostNetwork'))
+    return testbed
+  }
+  t.teardown(() => testbed?.backend.stop())
+  for (const cell of allCells) {
+    const title = `${runtime}: ${cell.name} on ${cell.target}`
+    if (!selected.test(title) || !new RegExp(process.env.ONLY ?? '').test(title)) continue
+    const outcome = await runCell(cell, prepared, testbed).catch((error: Error) => error)
+    if (outcome instanceof Error) t.fail(`${title}: ${outcome.message}`, { diagnostic: false })
+    else {
+      if (process.env.KABUKI_RECORD === '1') record(runtime, cell.name, cell.target, outcome)
+      t.equal(outcome, outcomeOf(runtime, cell.name, cell.target), `${title}: ${outcome}`)
+    }
+    if (outcome instanceof Error || (cell.variant.isFinal && outcome !== 'rejected')) {
+      await testbed?.backend.stop()
+      testbed = undefined
+    }
+  }
+}
+
+async function runCell(cell: Cell, prepared: (cell: Cell) => Promise<Testbed>, running: Testbed | undefined): Promise<Outcome> {
+  const { fault, variant, target } = cell
+  try {
+    readFault(fault)
+  } catch {
+    return 'rejected'
+  }
+  const expectation = variant.on[target]
+  const testbed = (expectation === undefined && running) || (await prepared(cell))
+  const { backend } = testbed
+  testbed.clear()
+  const injected: Injected | undefined = await backend.inject(fault).catch(() => undefined)
+  if (injected === undefined) return 'rejected'
+  if (expectation === undefined) throw new Error('the cell is empty: the fault was accepted, and expectations.ts does not say what it does')
+  if (variant.trigger) await backend.inject(variant.trigger)
+  if (expectation !== inComponents) return observe(testbed, expectation, injected.warnings ?? [])
+  await backend.inject({ action: 'heal', all: true })
+  if (!rows.some(row => row.fault.action === fault.action)) throw new Error('the cell is empty: no row of ../table observes this fault')
+  return 'components'
+}
+
+async function observe(testbed: Testbed, expectation: Expectation, warnings: readonly string[]): Promise<Outcome> {
+  const { spared = [], afterwards = [] } = expectation
+  const isExcused = ({ warning }: Symptom): boolean => warnings.some(text => warning?.test(text))
+  const isShown = (symptom: Symptom): boolean => symptom.isShown(testbed.observations(symptom.key), testbed.observations)
+  const isObservable = ({ key }: Symptom): boolean => testbed.has(key)
+  const keysOf = (symptoms: readonly Symptom[]): string[] => symptoms.map(({ key }) => key)
+  const problems: string[] = []
+  const note = (what: string, keys: readonly string[]) => keys.length > 0 && problems.push(`${what} ${testbed.describe(keys)}`)
+
+  const symptoms = expectation.symptoms.filter(isObservable)
+  if (symptoms.length === 0 && !expectation.symptoms.some(isExcused))
+    problems.push('this runtime cannot show the effect, and there is no warning')
+  if (symptoms.some(({ needsChange }) => needsChange)) await testbed.change(true)
+  const late = await testbed.unmet(symptoms, isShown, excusedRoundsMax)
+  note(
+    'no effect and no warning:',
+    keysOf(
+      await testbed.unmet(
+        late.filter(symptom => !isExcused(symptom)),
+        isShown,
+        roundsMax - excusedRoundsMax
+      )
+    )
+  )
+  const missed =
+    symptoms.length === 0 ? expectation.symptoms.filter(isExcused) : late.filter(symptom => isExcused(symptom) && !isShown(symptom))
+  note(
+    'it also hit',
+    await testbed.unhealthy(
+      spared.filter(key => testbed.has(key)),
+      roundsMax
+    )
+  )
+
+  testbed.clear()
+  await testbed.backend.inject({ action: 'heal', all: true })
+  // A value was stale only if the change arrives once the fault has ended.
+  const arrivals = symptoms.filter(({ needsChange }) => needsChange).map(({ key, subject }) => reports(key, 'failed', subject))
+  note('after the fault:', keysOf(await testbed.unmet([...afterwards.filter(isObservable), ...arrivals], isShown, 4 * roundsMax)))
+  if (problems.length > 0) throw new Error(problems.join('; '))
+  return missed.length === 0 ? 'effect' : `warning: ${[...new Set(missed.map(({ subject }) => subject))].join(', ')}`
+}

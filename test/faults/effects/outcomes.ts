@@ -1,0 +1,46 @@
+// The recorded outcome of each cell, and the table in docs/reference/faults.md that summarizes them. KABUKI_RECORD=1 records them again.
+
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { parse, stringify } from 'yaml'
+import { catalogue, runtimeNames } from '../../../lib/faults/index.js'
+import { targets } from './expectations.js'
+
+/** `components` means that only the table in ../table can observe the effect. */
+export type Outcome = 'effect' | 'components' | 'rejected' | `warning: ${string}`
+
+/** By fault, and then by kind of target. Rejections are left out. */
+type Outcomes = Record<string, Record<string, Outcome>>
+
+const fileOf = (runtime: string): string => `test/faults/effects/outcomes/${runtime}.yaml`
+const read = (runtime: string): Outcomes => (existsSync(fileOf(runtime)) ? parse(readFileSync(fileOf(runtime), 'utf8')) : {})
+
+export const outcomeOf = (runtime: string, fault: string, target: string): Outcome => read(runtime)[fault]?.[target] ?? 'rejected'
+
+export function record(runtime: string, fault: string, target: string, outcome: Outcome): void {
+  const all = read(runtime)
+  all[fault] = { ...all[fault], [target]: outcome === 'rejected' ? undefined : outcome }
+  writeFileSync(fileOf(runtime), stringify(all, { sortMapEntries: true }))
+}
+
+const headings = { 'stand-in': 'Stand-ins', module: 'JS modules', program: 'Own programs', runc: 'Real containers', simulated: 'Simulated' }
+
+/** Faults and targets with the same outcomes share a row. */
+export function effectsTable(): string {
+  const columns = [...runtimeNames, 'simulator'].map(read)
+  const faults = catalogue.flatMap(({ name }) => Object.keys(columns[0]).filter(fault => fault.split(' ')[0] === name))
+  const textOf = (outcome: Outcome = 'rejected'): string => outcome.replace(/^(effect|components)$/, '✓').replace('warning:', '⚠')
+  const rows = faults.flatMap(fault => {
+    const accepted = Object.keys(targets).filter(target => columns.some(column => column[fault]?.[target]))
+    const cells = accepted.map(target => [target, columns.map(column => textOf(column[fault]?.[target])).join('|')])
+    return merged(cells).map(row => [`\`${fault}\``, row])
+  })
+  const head = ['Fault', 'Target', ...runtimeNames.map(name => headings[name]), 'Simulator']
+  return [head.join('|'), head.map(() => '---').join('|'), ...merged(rows)].map(row => `|${row}|`).join('\n')
+}
+
+/** Joins the first cells of the rows whose other cells are equal. */
+function merged(rows: readonly string[][]): string[] {
+  const groups = new Map<string, string[]>()
+  for (const [first, rest] of rows) groups.set(rest, [...(groups.get(rest) ?? []), first])
+  return [...groups].map(([rest, firsts]) => `${firsts.join(', ')}|${rest}`)
+}

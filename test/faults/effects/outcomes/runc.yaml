@@ -1,0 +1,106 @@
+api:
+  DNS: effect
+  control plane: effect
+  kube-proxy: effect
+  kubelet: effect
+  node: effect
+corrupt-disk:
+  control plane: effect
+crash:
+  label: effect
+  pod: effect
+cut:
+  control plane: effect
+  hostNetwork node: effect
+  label: effect
+  node: effect
+  pod: effect
+drift:
+  control plane: components
+  node: "warning: clock"
+duplicate:
+  control plane: components
+  hostNetwork node: effect
+  label: effect
+  node: effect
+  pod: effect
+exhaust:
+  node: "warning: the shortage"
+fail-disk:
+  control plane: effect
+fail-probe:
+  label: effect
+  pod: effect
+fail-pull:
+  label: effect
+  pod: effect
+fill-disk:
+  control plane: effect
+jump:
+  control plane: components
+  node: "warning: clock"
+kill:
+  DNS: components
+  control plane: components
+  hostNetwork node: effect
+  hostNetwork pod: effect
+  kube-proxy: components
+  kubelet: components
+  label: effect
+  node: effect
+  pod: effect
+kill --power:
+  DNS: effect
+  control plane: effect
+  hostNetwork node: "warning: unsynced data"
+  kube-proxy: effect
+  kubelet: effect
+  node: "warning: unsynced data"
+kill --stay-down:
+  DNS: effect
+  control plane: effect
+  hostNetwork node: effect
+  kube-proxy: effect
+  kubelet: effect
+  node: effect
+lose:
+  control plane: effect
+  hostNetwork node: effect
+  label: effect
+  node: effect
+  pod: effect
+partition:
+  control plane: effect
+  hostNetwork node: effect
+  label: effect
+  node: effect
+  pod: effect
+pause:
+  DNS: effect
+  control plane: effect
+  kube-proxy: effect
+  kubelet: effect
+  label: effect
+  node: effect
+  pod: effect
+reorder:
+  control plane: components
+  hostNetwork node: effect
+  label: effect
+  node: effect
+  pod: effect
+shutdown:
+  node: effect
+skew:
+  control plane: components
+  node: "warning: clock"
+slow:
+  control plane: effect
+  hostNetwork node: effect
+  label: effect
+  node: effect
+  pod: effect
+slow-disk:
+  control plane: effect
+terminate:
+  node: effect

@@ -1,0 +1,96 @@
+api:
+  DNS: effect
+  control plane: effect
+  kube-proxy: effect
+  kubelet: effect
+  node: effect
+corrupt-disk:
+  control plane: effect
+crash:
+  label: effect
+  pod: effect
+cut:
+  control plane: effect
+  label: effect
+  node: effect
+  pod: effect
+drift:
+  control plane: components
+  node: effect
+duplicate:
+  control plane: components
+  label: "warning: UDP"
+  node: "warning: UDP"
+  pod: "warning: UDP"
+exhaust:
+  node: "warning: the shortage"
+fail-disk:
+  control plane: effect
+fail-probe:
+  label: effect
+  pod: effect
+fail-pull:
+  label: effect
+  pod: effect
+fill-disk:
+  control plane: effect
+jump:
+  control plane: components
+  node: effect
+kill:
+  DNS: components
+  control plane: components
+  kube-proxy: components
+  kubelet: components
+  label: effect
+  node: effect
+  pod: effect
+kill --power:
+  DNS: effect
+  control plane: effect
+  kube-proxy: "warning: Service rules"
+  kubelet: effect
+  node: "warning: unsynced data"
+kill --stay-down:
+  DNS: effect
+  control plane: effect
+  kube-proxy: "warning: Service rules"
+  kubelet: effect
+  node: effect
+lose:
+  control plane: effect
+  label: effect
+  node: effect
+  pod: effect
+partition:
+  control plane: effect
+  label: effect
+  node: effect
+  pod: effect
+pause:
+  DNS: effect
+  control plane: effect
+  kube-proxy: "warning: Service rules"
+  kubelet: effect
+  label: effect
+  node: effect
+  pod: effect
+reorder:
+  control plane: components
+  label: "warning: UDP"
+  node: "warning: UDP"
+  pod: "warning: UDP"
+shutdown:
+  node: effect
+skew:
+  control plane: components
+  node: effect
+slow:
+  control plane: effect
+  label: effect
+  node: effect
+  pod: effect
+slow-disk:
+  control plane: effect
+terminate:
+  node: effect
