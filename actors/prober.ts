@@ -29,7 +29,8 @@ export interface ProberProtocol {
   /** Returns whether calls can be made. With real pods, it first connects a client at that address to its node. */
   prepare(client: { readonly address?: string }): boolean
   callService(call: { readonly probe: Probe; readonly address: string }): ProbeAnswer
-  runCommand(probe: Probe): ProbeAnswer
+  /** `withoutKubelet` names the nodes whose kubelet is down or paused. */
+  runCommand(call: { readonly probe: Probe; readonly withoutKubelet: readonly string[] }): ProbeAnswer
 }
 
 export interface ProberArgs {
@@ -77,7 +78,7 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
       // A node with stale rules may still serve a Service that was deleted.
       const port = view.service === undefined ? (probe.port ?? found) : found
       if (typeof port === 'string') return failure(port)
-      const backends = backendsOf(view.service ? [view.service] : [], [...pods.store.values()], args.hasRealPods)
+      const backends = backendsOf(view.service ? [view.service] : [], [...pods.store.values()], args.hasRealPods, port)
       const warnings = policyWarnings([...policies.store.values()].some(({ metadata }) => metadata.namespace === probe.namespace))
       const sockets: ClientSockets = args.hasRealPods ? ctx.port(clientSocketsPort) : ctx.port(socketsPort)
       let awaited = 'answer from DNS'
@@ -87,18 +88,18 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
       const call = callService({ sockets, address, nameServer: args.nameServer, random: ctx.random, onResolved }, probe, port, view)
       return timed(ctx, probe, call, { port, backends, warnings }, () => awaited)
     },
-    runCommand(ctx, { args, services, pods }, probe) {
+    runCommand(ctx, { args, services, pods }, { probe, withoutKubelet }) {
       const { namespace, command: argv = [], timeoutMs = probeTimeoutMs } = probe
       const all = [...pods.store.values()]
-      const target = commandTarget(probe, all)
+      const target = commandTarget(probe, all, withoutKubelet)
       if (typeof target === 'string') return failure(target)
-      const { node, ...container } = target
+      const { node, warnings, ...container } = target
       function* run(): Flow<ProbeAnswer> {
         const kubelet = `${node}/kubelet` as Ref<KubeletProtocol>
         return judgeCommand(probe, yield* ask(kubelet, 2 * timeoutMs, 'exec', { namespace, ...container, argv, timeoutMs }))
       }
       // The command may call any Service.
-      return timed(ctx, probe, run(), { node, backends: backendsOf([...services.store.values()], all, args.hasRealPods) })
+      return timed(ctx, probe, run(), { node, warnings, backends: backendsOf([...services.store.values()], all, args.hasRealPods) })
     }
   }
 }

@@ -30,7 +30,8 @@ export async function probeService(cluster: ClusterWithFaults, probe: Probe): Pr
   const waitMs = (probe.timeoutMs ?? probeTimeoutMs) + startMs
   if (probe.command !== undefined) {
     await prepare(cluster, args, {})
-    return answerOf(await runtime.call(prober, waitMs, 'runCommand', probe))
+    const withoutKubelet = kubelets.map(({ node }) => node).filter(node => !isRunning(cluster, `${node}/kubelet`))
+    return answerOf(await runtime.call(prober, waitMs, 'runCommand', { probe, withoutKubelet }))
   }
   const nodes = kubelets.map(({ node }) => callerNode(cluster, node))
   const caller = chooseCaller(probe.node, nodes, Object.keys(faultsIfAny?.injector.conditions.links ?? {}))
@@ -41,8 +42,11 @@ export async function probeService(cluster: ClusterWithFaults, probe: Probe): Pr
   return { ...answer, node: caller.node, warnings: [...(answer.warnings ?? []), ...caller.warnings] }
 }
 
-function callerNode({ runtime: { where } }: ClusterWithFaults, name: string): CallerNode {
-  const runs = (role: string): boolean => where.of(`${name}/${role}`)?.paused === false && !where.isSilent(`${name}/${role}`)
+const isRunning = ({ runtime: { where } }: ClusterWithFaults, address: string): boolean =>
+  where.of(address)?.paused === false && !where.isSilent(address)
+
+function callerNode(cluster: ClusterWithFaults, name: string): CallerNode {
+  const runs = (role: string): boolean => isRunning(cluster, `${name}/${role}`)
   return { name, isRunning: ['kubelet', 'kube-proxy', 'containers', 'runc'].some(runs), isProxyDown: !runs('kube-proxy') }
 }
 

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { boundChecks } from '../experiment/index.js'
-import { pauseWarnings } from '../probe/index.js'
+import { callsMin, pauseWarnings } from '../probe/index.js'
 import { Breaker } from './breaker.js'
 import { credentialsOf } from './credentials.js'
 import { isDestructive, isDrawable, type LiveFault, liveFaultKinds, planLiveFaults } from './fault-plan.js'
@@ -88,7 +88,8 @@ export class LiveRun {
     const { signal, isChecked } = this.#options
     if (!this.isJudged || this.violations.length > 0) return undefined
     if (signal.aborted) return 'stopped before the verdict'
-    if (this.probers.some(({ tally }) => tally.report().calls === 0)) return 'no verdict: a probe made no call, so raise --for'
+    if (this.probers.some(({ tally }) => tally.report().calls < callsMin))
+      return 'no verdict: a probe made only one call, so raise --for or lower `every`'
     return isChecked && this.tally.counts().acknowledged === 0 ? 'no verdict: no write succeeded, so raise --for' : undefined
   }
 

@@ -1,11 +1,17 @@
-// Formats an experiment's report as JUnit XML, with one test case per check.
+// Formats an experiment's report as JUnit XML, with one test case per check. Warnings are the suite's output.
 
 import { junitXml, type TestCase } from '../junit/index.js'
 import type { Check, Report } from './report.js'
 
-export function junitOf({ file, question, tookMs, checks, errors }: Report): string {
+export function junitOf({ file, question, tookMs, checks, warnings, errors }: Report): string {
   const problem: TestCase = { attributes: { classname: file, name: 'the experiment runs' }, result: 'error', message: errors.join('\n') }
-  return junitXml(question || file, tookMs, [...checks.map(check => caseOf(check, file)), ...(errors.length === 0 ? [] : [problem])])
+  const output = warnings.map(warning => `warning: ${warning}`).join('\n')
+  return junitXml(
+    question || file,
+    tookMs,
+    [...checks.map(check => caseOf(check, file)), ...(errors.length === 0 ? [] : [problem])],
+    output
+  )
 }
 
 function caseOf({ group, name, line, result, tookMs, detail }: Check, file: string): TestCase {

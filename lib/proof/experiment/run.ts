@@ -7,6 +7,7 @@ import type { FaultRecord } from '../../faults/index.js'
 import { healthOf } from '../../kubernetes/health/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
+import { callsMin } from '../probe/index.js'
 import { isHealthy, type Judgement } from './condition.js'
 import { hasChecks, isBlind, nothingChecked } from './coverage.js'
 import {
@@ -113,8 +114,8 @@ export class ExperimentRun {
     if (isPass && bounds.length === 0 && !this.#hasWorkloads && !hasChecks(this.#experiment))
       (isBlind(this.#experiment) ? errors : notes).push(nothingChecked)
     for (const [at, { probe }] of probers.entries())
-      if (isPass && probes[at]?.calls === 0 && boundChecks(probe, 0, undefined).length > 0)
-        errors.push(problemAt(this.#experiment, probe.path, 'the steps ended before its first call: add a `wait` step'))
+      if (isPass && (probes[at]?.calls ?? 0) < callsMin && boundChecks(probe, 0, undefined).length > 0)
+        errors.push(problemAt(this.#experiment, probe.path, 'the run ended before its second call: lower `every`, or add a `wait` step'))
     const result = errors.length > 0 ? 'error' : checks.some(check => check.result === 'failed') ? 'failed' : 'passed'
     this.report = {
       result,

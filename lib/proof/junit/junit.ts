@@ -13,7 +13,7 @@ export interface TestCase {
 
 type Attributes = Readonly<Record<string, string | number>>
 
-export function junitXml(name: string, tookMs: number, cases: readonly TestCase[]): string {
+export function junitXml(name: string, tookMs: number, cases: readonly TestCase[], output = ''): string {
   const count = (result: TestCase['result']): number => cases.filter(one => one.result === result).length
   const totals = { tests: cases.length, failures: count('failure'), errors: count('error'), time: tookMs / 1000 }
   return [
@@ -21,6 +21,7 @@ export function junitXml(name: string, tookMs: number, cases: readonly TestCase[
     `<testsuites${attributesOf(totals)}>`,
     `  <testsuite${attributesOf({ name, ...totals, skipped: count('skipped') })}>`,
     ...cases.map(one => `    <testcase${attributesOf(one.attributes)}>${insideOf(one)}</testcase>`),
+    ...(output === '' ? [] : [`    <system-out>${escaped(output)}</system-out>`]),
     '  </testsuite>',
     '</testsuites>',
     ''

@@ -5,6 +5,7 @@
 
 import type { Container, Pod, Service } from '../../kubernetes/kinds/index.js'
 import { getOwn } from '../../runtime/std/index.js'
+import { serverOf, targetPortOf } from './service.js'
 
 export interface Backend {
   readonly uid: string
@@ -37,10 +38,22 @@ function selects({ metadata, spec }: Service, pod: Pod): boolean {
   return wanted.every(([key, value]) => getOwn(pod.metadata.labels ?? {}, key) === value)
 }
 
-/** The pods that those Services select, unless they are terminating. */
-export function backendsOf(services: readonly Service[], pods: readonly Pod[], hasRealPods: boolean): Backend[] {
+function serversOf(service: Service, pod: Pod, port: number | undefined): Container[] {
+  const targets = port === undefined ? (service.spec.ports ?? []).map(one => one.targetPort ?? one.port) : [targetPortOf(service, port)]
+  return targets.length === 0 ? [serverOf(pod, undefined)] : targets.map(target => serverOf(pod, target))
+}
+
+/** The pods that those Services select, unless they are terminating. Without `port`, the client may call any of their ports. */
+export function backendsOf(services: readonly Service[], pods: readonly Pod[], hasRealPods: boolean, port?: number): Backend[] {
   const selected = pods.filter(pod => pod.metadata.deletionTimestamp === undefined && services.some(service => selects(service, pod)))
-  return selected.slice(0, backendsMax).map(({ metadata, spec, status }) => ({
+  return selected.slice(0, backendsMax).map(pod => {
+    const servers = services.filter(service => selects(service, pod)).flatMap(service => serversOf(service, pod, port))
+    return backendOf(pod, servers, hasRealPods)
+  })
+}
+
+function backendOf({ metadata, spec, status }: Pod, servers: readonly Container[], hasRealPods: boolean): Backend {
+  return {
     uid: metadata.uid ?? '',
     exits: (status?.containerStatuses ?? []).reduce(
       (sum, { restartCount, state, lastState }) =>
@@ -48,9 +61,9 @@ export function backendsOf(services: readonly Service[], pods: readonly Pod[], h
       0
     ),
     isReady: status?.conditions?.some(condition => condition.type === 'Ready' && condition.status === 'True') === true,
-    hasPreStop: spec.terminationGracePeriodSeconds !== 0 && spec.containers.some(({ lifecycle }) => lifecycle?.preStop !== undefined),
-    skipsStartup: (!hasRealPods || spec.runtimeClassName === 'stand-in') && !spec.containers.some(checksPort)
-  }))
+    hasPreStop: spec.terminationGracePeriodSeconds !== 0 && servers.every(({ lifecycle }) => lifecycle?.preStop !== undefined),
+    skipsStartup: (!hasRealPods || spec.runtimeClassName === 'stand-in') && !servers.every(checksPort)
+  }
 }
 
 export function backendWarnings(before: readonly Backend[], after: readonly Backend[]): string[] {

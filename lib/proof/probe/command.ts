@@ -8,18 +8,33 @@ import { failure, type Probe, type ProbeAnswer, probeTimeoutMs, timedOut } from 
 
 const reasonLengthMax = 120
 
-/** The first running pod that matches, by name. Terminating and unready pods come last. A string says why there is none. */
-export function commandTarget(probe: Probe, pods: readonly Pod[]): { node: string; pod: string; container: string } | string {
-  const rankOf = ({ metadata, status }: Pod): string => {
+interface CommandTarget {
+  readonly node: string
+  readonly pod: string
+  readonly container: string
+  readonly warnings: readonly string[]
+}
+
+/**
+ * The first running pod that matches, by name. Unready pods, terminating pods and pods on the nodes in `withoutKubelet` come last. A
+ * string says why there is none.
+ */
+export function commandTarget(probe: Probe, pods: readonly Pod[], withoutKubelet: readonly string[]): CommandTarget | string {
+  const rankOf = ({ metadata, spec, status }: Pod): string => {
     const isReady = status?.conditions?.some(condition => condition.type === 'Ready' && condition.status === 'True')
-    return `${metadata.deletionTimestamp === undefined ? 0 : 1}${isReady ? 0 : 1}${metadata.name}`
+    return `${withoutKubelet.includes(spec.nodeName ?? '') ? 1 : 0}${metadata.deletionTimestamp === undefined ? 0 : 1}${isReady ? 0 : 1}${metadata.name}`
   }
   const [pod] = pods
     .filter(({ metadata }) => metadata.namespace === probe.namespace && matchesGlob(probe.name, metadata.name ?? ''))
     .filter(({ spec, status }) => status?.phase === 'Running' && spec.nodeName === (probe.node ?? spec.nodeName))
     .sort((a, b) => (rankOf(a) < rankOf(b) ? -1 : 1))
   if (pod === undefined) return `no such pod is running${probe.node === undefined ? '' : ` on ${probe.node}`}`
-  return { node: pod.spec.nodeName ?? '', pod: pod.metadata.name ?? '', container: probe.container ?? pod.spec.containers[0]?.name ?? '' }
+  const node = pod.spec.nodeName ?? ''
+  const warning =
+    `calls failed because the kubelet of ${node} could not run the command, even if the server was available: ` +
+    'run a matching pod on another node'
+  const warnings = withoutKubelet.includes(node) ? [warning] : []
+  return { node, pod: pod.metadata.name ?? '', container: probe.container ?? pod.spec.containers[0]?.name ?? '', warnings }
 }
 
 export function judgeCommand({ body, timeoutMs = probeTimeoutMs }: Probe, outcome: Outcome<ExecResult>): ProbeAnswer {

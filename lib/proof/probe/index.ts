@@ -5,6 +5,7 @@ export { type CallerNode, chooseCaller } from './caller.js'
 export { commandTarget, judgeCommand } from './command.js'
 export { percentiles } from './latency.js'
 export {
+  callsMin,
   failure,
   type Probe,
   type ProbeAnswer,

@@ -42,6 +42,8 @@ export interface ProbeAnswer {
 }
 
 export const probeEveryMs = 100
+/** The first call precedes every fault, so a verdict needs a second one. */
+export const callsMin = 2
 /** A later answer counts as none. */
 export const probeTimeoutMs = 1_000
 /** A probe with this many unfinished calls starts no more. Calls end at their timeout, so only a stalled kabuki reaches it. */

@@ -31,7 +31,7 @@ export function* callService(client: Client, probe: Probe, port: number, view: S
     code === 'ETIMEDOUT' || code === 'timeout' ? timedOut(timeoutMs) : explained(`the connection failed (${code})`)
   const type = view.service?.spec.ipFamilies?.[0] === 'IPv6' ? 'AAAA' : 'A'
   const found = yield* new StubResolver(sockets, from, [client.nameServer]).lookup({ name, type })
-  if (found === undefined) return failure('DNS does not respond')
+  if (found === undefined) return { ...timedOut(timeoutMs), why: 'DNS does not respond' }
   const addresses = found.records.flatMap(record => ('address' in record ? [record.address] : []))
   const address = addresses[Math.floor(client.random() * addresses.length)]
   if (address === undefined) return explained(`DNS has no address for it (${found.status})`)

@@ -1,6 +1,6 @@
 // What a probe needs to know about its Service, on either host.
 
-import type { EndpointSlice, Service } from '../../kubernetes/kinds/index.js'
+import type { Container, EndpointSlice, Pod, Service } from '../../kubernetes/kinds/index.js'
 import { withoutRules } from '../../kubernetes/proxy/index.js'
 import type { Probe } from './probe.js'
 
@@ -30,6 +30,20 @@ export function portOf({ port }: Probe, view: ServiceView): number | string {
   const ruleless = withoutRules(service)
   if (ruleless !== undefined) return `it ${ruleless}`
   return ports.find(one => one.port === (port ?? one.port))?.port ?? `it has no TCP port${port === undefined ? '' : ` ${port}`}`
+}
+
+/** The pods' port that a call to `port` reaches, as a number or a name. */
+export const targetPortOf = (service: Service | undefined, port: number): number | string =>
+  isHeadless(service)
+    ? port
+    : (service?.spec.ports?.find(one => one.port === port && (one.protocol ?? 'TCP') === 'TCP')?.targetPort ?? port)
+
+/** The container that declares the port, or else the first. */
+export function serverOf({ spec }: Pod, targetPort: number | string | undefined): Container {
+  const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
+  const declares = ({ ports }: Container): boolean =>
+    ports?.some(({ name, containerPort }) => (typeof targetPort === 'string' ? name : containerPort) === targetPort) === true
+  return [...spec.containers, ...sidecars].find(declares) ?? (spec.containers[0] as Container)
 }
 
 /** `actions` are those of the run's faults. */

@@ -3,14 +3,14 @@
 //
 // Guarantee: nothing is sent and the random numbers are its own, so a probe does not change the run.
 
-import type { EndpointSlice, Pod, Service } from '../../kubernetes/kinds/index.js'
+import type { Container, EndpointSlice, Pod, Service } from '../../kubernetes/kinds/index.js'
 import { Balancer, type ProxyMode, rulesOf, serviceNameLabel } from '../../kubernetes/proxy/index.js'
 import { drawDelayMs, isRejecting, type LinkCondition } from '../../runtime/actor/index.js'
 import type { Random } from '../../runtime/std/index.js'
 import { backendsOf } from './backends.js'
 import { chooseCaller } from './caller.js'
 import { failure, type Probe, type ProbeAnswer, probeTimeoutMs, timedOut } from './probe.js'
-import { isHeadless, noEndpoint, policyWarnings, portOf, readyAddresses, type ServiceView } from './service.js'
+import { isHeadless, noEndpoint, policyWarnings, portOf, readyAddresses, type ServiceView, serverOf, targetPortOf } from './service.js'
 
 interface Route {
   readonly out: LinkCondition
@@ -25,7 +25,7 @@ export interface SimulatedView {
   readonly faultyLinks: readonly string[]
   readonly nowMs: number
   route(node: string, to: Pod | 'dns'): Route
-  isPaused(pod: Pod): boolean
+  isPaused(pod: Pod, container: Container): boolean
 }
 
 interface SimulatedNode {
@@ -71,11 +71,11 @@ export class SimulatedCalls {
     const endpoints = addresses.map(address => pods.find(({ status }) => status?.podIP === address && status.phase === 'Running'))
     const warnings = [...policyWarnings(objects(`networkpolicies/${namespace}/`).length > 0), ...caller.warnings]
     return {
-      ...this.#send(probe, node, endpoints, cluster),
+      ...this.#send(probe, node, endpoints, targetPortOf(service, port), cluster),
       node,
       port,
       warnings,
-      backends: backendsOf(service ? [service] : [], pods, false)
+      backends: backendsOf(service ? [service] : [], pods, false, port)
     }
   }
 
@@ -95,7 +95,13 @@ export class SimulatedCalls {
     return isFewest ? this.#pick(addresses) : addresses
   }
 
-  #send(probe: Probe, node: string, endpoints: readonly (Pod | undefined)[], cluster: SimulatedView): ProbeAnswer {
+  #send(
+    probe: Probe,
+    node: string,
+    endpoints: readonly (Pod | undefined)[],
+    targetPort: number | string,
+    cluster: SimulatedView
+  ): ProbeAnswer {
     const { timeoutMs = probeTimeoutMs } = probe
     const lookupMs = this.#roundTripMs(cluster.route(node, 'dns'), resendMs.lookup, timeoutMs)
     if (lookupMs > timeoutMs) return timedOut(timeoutMs, 'answer from DNS')
@@ -108,10 +114,11 @@ export class SimulatedCalls {
       if (isRejecting(route.out, route.back) || (!home.isRunning && index + 1 < endpoints.length)) continue
       let tookMs = lookupMs + this.#roundTripMs(route, resendMs.handshake, timeoutMs)
       if (tookMs > timeoutMs || home.isSilent) return timedOut(timeoutMs)
-      if (!home.isRunning || pod.status?.containerStatuses?.every(({ state }) => state?.running !== undefined) !== true) continue
+      const server = serverOf(pod, targetPort)
+      if (!home.isRunning || !isRunning(pod, server)) continue
       // The kernel completes a handshake even for a process that is frozen.
       if (probe.protocol !== 'tcp')
-        tookMs += cluster.isPaused(pod) ? Number.POSITIVE_INFINITY : this.#roundTripMs(route, resendMs.data, timeoutMs)
+        tookMs += cluster.isPaused(pod, server) ? Number.POSITIVE_INFINITY : this.#roundTripMs(route, resendMs.data, timeoutMs)
       return tookMs > timeoutMs ? timedOut(timeoutMs) : { isAnswered: true, why: '', tookMs }
     }
     return last
@@ -125,4 +132,9 @@ export class SimulatedCalls {
     for (let waitMs = firstResendMs; tookMs <= timeoutMs && (isLost(out) || isLost(back)); waitMs *= 2) tookMs += waitMs + 1
     return tookMs
   }
+}
+
+function isRunning({ status }: Pod, container: Container): boolean {
+  const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])]
+  return statuses.some(({ name, state }) => name === container.name && state?.running !== undefined)
 }

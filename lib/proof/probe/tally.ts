@@ -3,6 +3,7 @@
 // An outage lasts from the first failed call to the next successful one. Attribution uses only time: the active fault that began last, or
 // else the fault that ended last. Node and pod faults take precedence, because pods keep serving without a control plane.
 
+import { firstNames } from '../../runtime/std/index.js'
 import { type Backend, backendWarnings } from './backends.js'
 import { type Latency, LatencyHistogram } from './latency.js'
 import { type ProbeAnswer, probeEveryMs } from './probe.js'
@@ -44,6 +45,8 @@ interface Strike {
   atMs: number
   readonly isOfControlPlane: boolean
   untilMs: number
+  /** Whether a call began while it was active. */
+  isProbed: boolean
 }
 
 const outagesMax = 1_000
@@ -53,6 +56,9 @@ const faultsMax = 1_000
 const underWayMs = probeEveryMs / 2
 /** What a fault killed is this long on its way back, though the fault itself is over. */
 const lingersMs = 2_000
+/** The end of a fault is polled, so even an instant fault can seem to last this long. */
+const instantMs = 2 * probeEveryMs
+const missedShownMax = 3
 
 export class ProbeTally {
   #calls = 0
@@ -91,7 +97,7 @@ export class ProbeTally {
     atMs: number
     isOfControlPlane?: boolean
   }): (untilMs: number | 'never') => void {
-    const strike: Strike = { text, atMs, isOfControlPlane, untilMs: Number.POSITIVE_INFINITY }
+    const strike: Strike = { text, atMs, isOfControlPlane, untilMs: Number.POSITIVE_INFINITY, isProbed: false }
     if (this.#faults.push(strike) > faultsMax) this.#faults.shift()
     return untilMs => {
       if (untilMs === 'never') strike.atMs = Number.POSITIVE_INFINITY
@@ -104,6 +110,7 @@ export class ProbeTally {
     const { isAnswered, why, tookMs, node } = answer
     this.observe(answer)
     this.#lastCallMs = atMs
+    for (const fault of this.#faults) fault.isProbed ||= fault.atMs < atMs && atMs <= fault.untilMs
     if (tookMs !== undefined) this.#latency.add(tookMs)
     if (node !== undefined) this.#nodes.add(node)
     if (this.#degraded === null) this.#callsBeforeFailure = this.#calls
@@ -136,8 +143,14 @@ export class ProbeTally {
       degraded: this.#degraded,
       latencyMs: this.#latency.report(),
       nodes: [...this.#nodes],
-      warnings: [...this.#warnings, ...(this.#calls < startedShareMin * due ? [late] : [])]
+      warnings: [...this.#warnings, ...this.#missedWarnings(), ...(this.#calls < startedShareMin * due ? [late] : [])]
     }
+  }
+
+  #missedWarnings(): string[] {
+    const missed = this.#faults.filter(({ isProbed, atMs, untilMs }) => !isProbed && untilMs > atMs + instantMs)
+    const names = [...new Set(missed.map(({ text }) => `\`${text}\``))]
+    return names.length === 0 ? [] : [`no call was made during ${firstNames(names, missedShownMax)}: lower \`every\``]
   }
 
   #keep(outage: Outage): void {

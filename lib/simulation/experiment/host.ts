@@ -2,7 +2,7 @@
 //
 // The same experiment and seed give the same run and the same report, with or without a trace.
 
-import type { Fault, FaultList, Injected, Topology, Wanted } from '../../faults/index.js'
+import type { Fault, FaultList, FaultRecord, Injected, Topology, Wanted } from '../../faults/index.js'
 import { podInfoOf, routeBetween } from '../../faults/index.js'
 import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'
 import { type ApiClient, failed, ok, type Result, statusError, type WatchEvent, watchEvents } from '../../kubernetes/client/index.js'
@@ -36,6 +36,8 @@ export interface PlayOptions {
 const ticksPerYield = 100
 const startMsMax = 60_000
 
+const stops = ({ fault }: FaultRecord): boolean => ['kill', 'terminate', 'shutdown', 'pause'].includes(fault.action)
+
 /** Yields the run after each virtual second, so that its caller can show it or interrupt it. */
 export function* playExperiment(experiment: Experiment, options: PlayOptions): Generator<ExperimentRun, Report, void> {
   const host = new SimulatedHost(experiment, options)
@@ -58,8 +60,8 @@ export class SimulatedHost implements ExperimentHost {
   readonly #nodes: readonly string[]
   /** As they were last stored, by key. */
   readonly #objects = new Map<string, TracedObject>()
-  /** The machines that a fault has hit as a whole. Containers are simulated by their kubelet, but outlive a fault that hits it alone. */
-  readonly #hit = new Set<string>()
+  /** The nodes that were killed as a whole. Containers are simulated by their kubelet, but outlive a fault that hits it alone. */
+  readonly #killed = new Set<string>()
   readonly #apiservers: number
   readonly #calls: SimulatedCalls
   #requests = 0
@@ -77,11 +79,8 @@ export class SimulatedHost implements ExperimentHost {
     this.#calls = new SimulatedCalls({ ...defaultShape, ...shape }.proxyMode, seededRandom(seed))
     this.#apiservers = shape?.apiservers ?? defaultShape.apiservers
     this.#nodes = machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet')).map(({ name }) => name)
-    this.cluster.injector.listen(({ type, record: { targets } }) => {
-      if (type !== 'began') return
-      for (const target of targets)
-        if (target.endsWith('/kubelet')) this.#hit.delete(machineOf(target))
-        else this.#hit.add(target)
+    this.cluster.injector.listen(({ type, record }) => {
+      if (type === 'began' && stops(record)) this.#noteStop(record)
     })
   }
 
@@ -141,6 +140,23 @@ export class SimulatedHost implements ExperimentHost {
     return { done: true, value: undefined, error: 'simulated containers run no command: remove --sim, or call a Service' }
   }
 
+  #noteStop({ id, fault, targets }: FaultRecord): void {
+    const stopped = this.cluster.injector.inForce.filter(other => other.id !== id && stops(other)).flatMap(other => other.targets)
+    for (const node of this.#nodes) {
+      const includes = (names: readonly string[]): boolean => names.includes(node) || names.includes(`${node}/kubelet`)
+      if (targets.includes(node) && fault.action !== 'pause') this.#killed.add(node)
+      // Unless another fault kept it down, the node has recovered from any earlier kill.
+      else if (includes(targets) && !includes(stopped)) this.#killed.delete(node)
+    }
+  }
+
+  /** The state of a node's containers. After a kill, they are down until the kubelet is back. */
+  #stateOf(node: string, kubeletState: string | undefined): string | undefined {
+    if (kubeletState === 'running' || this.#killed.has(node)) return kubeletState
+    const isPaused = this.cluster.injector.inForce.some(({ fault, targets }) => fault.action === 'pause' && targets.includes(node))
+    return isPaused ? 'paused' : 'running'
+  }
+
   #view(): SimulatedView {
     const { conditions } = this.cluster.injector
     const { links, unpowered } = conditions
@@ -150,7 +166,7 @@ export class SimulatedHost implements ExperimentHost {
       .map(({ address }) => machineOf(address))
     const isOpen = (way: string): boolean => links[way]?.cut !== true && links[way]?.loss !== 1
     const nodes = this.#nodes.map(name => {
-      const state = this.#hit.has(name) ? parts.find(({ address }) => address === `${name}/kubelet`)?.state : 'running'
+      const state = this.#stateOf(name, parts.find(({ address }) => address === `${name}/kubelet`)?.state)
       return {
         name,
         isRunning: state === 'running',
@@ -166,7 +182,7 @@ export class SimulatedHost implements ExperimentHost {
       faultyLinks: Object.keys(links),
       nowMs: this.nowMs(),
       route: (node, to) => routeBetween(conditions, node, peerOf(to)),
-      isPaused: pod => pod.spec.containers.some(container => podFaults.pauses(pod, container))
+      isPaused: (pod, container) => podFaults.pauses(pod, container)
     }
   }
 

@@ -1,8 +1,18 @@
 // Tests the probe syntax, how calls add up to outages, and which node calls.
 
 import t from 'tap'
+import type { Pod, Service } from '../../../lib/kubernetes/kinds/index.js'
 import { readProbeFlag } from '../../../lib/proof/experiment/index.js'
-import { chooseCaller, ProbeTally, probeLines, readProbe } from '../../../lib/proof/probe/index.js'
+import {
+  backendsOf,
+  type ClientSockets,
+  callService,
+  chooseCaller,
+  commandTarget,
+  ProbeTally,
+  probeLines,
+  readProbe
+} from '../../../lib/proof/probe/index.js'
 
 t.test('how a probe is written', async t => {
   t.strictSame(readProbe('service/web'), { text: 'service/web', namespace: 'default', name: 'web', path: '/' })
@@ -79,4 +89,52 @@ t.test('an option that cannot take effect is rejected', async t => {
     ['api/read, node: a', /node: is not known/]
   ]
   for (const [text, error] of rows) t.match(readProbeFlag(`{ call: ${text} }`), error, text)
+})
+
+t.test('a probe warns about a lasting fault between two calls', async t => {
+  const tally = new ProbeTally(1_000)
+  tally.fault({ text: 'missed', atMs: 0 })(500)
+  tally.fault({ text: 'instant', atMs: 100 })(200)
+  tally.fault({ text: 'refused', atMs: 100 })('never')
+  tally.fault({ text: 'seen', atMs: 600 })(1_500)
+  for (const atMs of [0, 1_000]) tally.called(atMs, { isAnswered: true, why: '' })
+  t.strictSame(tally.report().warnings, ['no call was made during `missed`: lower `every`'])
+})
+
+const probe = { text: '', namespace: 'default', name: 'web', path: '/' }
+const labels = { app: 'web' }
+const podOn = (nodeName: string, containers: object[] = []) =>
+  ({
+    metadata: { namespace: 'default', name: `web-${nodeName}`, labels },
+    spec: { nodeName, containers },
+    status: { phase: 'Running' }
+  }) as unknown as Pod
+
+t.test('a lookup without a response counts as a timeout in the latency', async t => {
+  const client = {
+    sockets: 'sockets' as ClientSockets,
+    address: '127.0.0.1',
+    nameServer: '127.0.0.1',
+    random: () => 0,
+    onResolved: () => undefined
+  }
+  const flow = callService(client, probe, 80, { service: undefined, slices: [] })
+  let next = flow.next()
+  while (next.done !== true) next = flow.next({ ok: false, error: { code: 'timeout', detail: '' } } as never)
+  t.strictSame(next.value, { isAnswered: false, why: 'DNS does not respond', tookMs: 1_000 })
+})
+
+t.test('only the hook and the readiness probe of the called container count', async t => {
+  const ports = [{ port: 80 }, { port: 90, targetPort: 'metrics' }]
+  const service = { metadata: { namespace: 'default' }, spec: { selector: labels, ports } } as unknown as Service
+  const sidecar = { ports: [{ name: 'metrics', containerPort: 9090 }], lifecycle: { preStop: {} }, readinessProbe: { tcpSocket: {} } }
+  const pods = [podOn('a', [{ name: 'web' }, sidecar])]
+  t.hasStrict(backendsOf([service], pods, false, 80), [{ hasPreStop: false, skipsStartup: true }])
+  t.hasStrict(backendsOf([service], pods, false, 90), [{ hasPreStop: true, skipsStartup: false }])
+})
+
+t.test('a command prefers a pod whose kubelet runs, and warns if there is none', async t => {
+  const target = (...down: string[]) => commandTarget({ ...probe, name: 'web-*' }, [podOn('a'), podOn('b')], down)
+  t.strictSame(target('a'), { node: 'b', pod: 'web-b', container: '', warnings: [] })
+  t.match(target('a', 'b'), { warnings: [/the kubelet of a/] })
 })

@@ -11,9 +11,12 @@ export interface Scenario {
 }
 
 /** One web server on each node, behind a Service and a headless Service. */
-export function manifestsOf(container: object): object[] {
+export function manifestsOf(container: object, sidecars: readonly object[] = []): object[] {
   const labels = { app: 'web' }
-  const template = { metadata: { labels }, spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'web', ...container }] } }
+  const template = {
+    metadata: { labels },
+    spec: { terminationGracePeriodSeconds: 1, containers: [...sidecars, { name: 'web', ...container }] }
+  }
   const service = (name: string, spec: object) => ({
     apiVersion: 'v1',
     kind: 'Service',
