@@ -5,7 +5,7 @@ import { linkText } from '../../../lib/page/playground/index.js'
 import { countViolations } from '../../../lib/proof/check/index.js'
 import { brokenOf, type Found, isSound, type LotFound, rareText, type Shrunk, shareOf } from '../../../lib/proof/search/index.js'
 import { type Case, commandOf, isFailing, type SeedAnswer, type WorkloadName, workloads } from '../../../lib/proof/workloads/index.js'
-import { formatDuration, listed } from '../../../lib/runtime/std/index.js'
+import { firstLines, formatDuration, listed } from '../../../lib/runtime/std/index.js'
 import { table } from '../../format/table.js'
 
 const strikesShownMax = 40
@@ -78,9 +78,7 @@ function lotLines({ lot, results, crashed, rare }: LotFound): string[] {
   for (const { seed, ...result } of failing.slice(0, failingShownMax)) {
     lines.push(
       `fails: ${commandOf({ workload, seed, options })}`,
-      ...brokenOf({ seed, ...result })
-        .slice(0, 1)
-        .map(broken => `  ${broken}`)
+      ...firstLines(brokenOf({ seed, ...result }), 1).map(broken => `  ${broken}`)
     )
   }
   if (failing.length > failingShownMax) lines.push(`and ${failing.length - failingShownMax} more`)

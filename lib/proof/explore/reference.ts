@@ -3,7 +3,7 @@
 // Values that differ between these runs are masked. A missing object or unfinished work is never masked: a run that was cut short or hit a
 // bug is an outlier and is ignored.
 
-import { addTo } from '../../runtime/std/index.js'
+import { addTo, firstLines } from '../../runtime/std/index.js'
 import { countersOf } from './counters.js'
 import type { Difference } from './oracle.js'
 import { patternsOf, wordsFilling } from './patterns.js'
@@ -209,7 +209,7 @@ function disagreementOf(factsByRun: readonly (readonly string[])[][]): string[] 
     const lines = [...counts]
       .filter(([, count]) => count < factsByRun.length)
       .map(([fact, count]) => `${fact} (${count} of ${factsByRun.length} runs)`)
-    if (lines.length > 0) return lines.sort().slice(0, differencesMax)
+    if (lines.length > 0) return [...firstLines(lines.sort(), differencesMax)]
   }
   return []
 }

@@ -55,3 +55,19 @@ t.test('a pod that restarts and a claim that is recreated are reported, although
     ['deleted:persistentvolumeclaim:default/web']
   )
 })
+
+t.test('a shortened list of changed fields says how many it omits', async t => {
+  const script = begun('new', 'web:1')
+  script.operator.put('Pod web-0', { spec: { containers: [{ name: 'main', image: 'web:1', tty: true, stdin: true, workingDir: '/' }] } })
+  script.fire()
+  script.restart()
+  script.operator.put('Pod web-0', pod('web:2'))
+  const alarms = alarmsOf(reference, script.run({ kind: 'upgrade', step: 'create' }))
+  t.match(JSON.stringify(alarms.find(({ key }) => key === 'restarted:pod:default/web-N')), /changes in [^"]* and 1 more/)
+})
+
+t.test('a shortened list of differences between references says how many it omits', async t => {
+  const scripts = [1, 2, 3].map(() => begun('new', 'web:2'))
+  for (const [at, { operator }] of scripts.entries()) for (let index = 0; index < 30 * at; index++) operator.put(`Secret s-${index}`)
+  t.match(JSON.stringify(learn(scripts.map(script => script.run()))), /"and \d+ more"\]/)
+})

@@ -127,14 +127,14 @@ t.test('a kind of fault that is hardly ever inflicted fails the search, from 100
 
 t.test('what fails is told: a broken promise, what was not decided, another hash, a crash', async t => {
   const got = await found(lotOf(4, { twice: 4 }), (seed, time) => {
-    if (seed === 1) return answerOf(seed, { violations: [{ guarantee: 'all is well', excerpt: 'it was not' }] })
+    if (seed === 1) return answerOf(seed, { violations: [{ guarantee: 'all is well', excerpt: 'it was not' }], unknown: 'it gave up' })
     if (seed === 2) return answerOf(seed, { unknown: 'the search gave up' })
     if (seed === 3) return answerOf(seed, { traceHash: `run ${time}` })
     throw new Error('out of cheese')
   })
   t.notOk(isSound(got))
   const text = summary(got, [])
-  t.match(text, /fails: kabuki sim --workload kv --seed 1\n {2}all is well/)
+  t.match(text, /fails: kabuki sim --workload kv --seed 1\n {2}all is well\n {2}and 1 more/)
   t.match(text, /fails: kabuki sim --workload kv --seed 2\n {2}undecided/)
   t.match(text, /fails: kabuki sim --workload kv --seed 3\n {2}the same seed gives the same run/)
   t.match(text, /crashed: kabuki sim --workload kv --seed 4\n {4}Error: out of cheese/)

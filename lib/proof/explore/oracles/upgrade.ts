@@ -1,6 +1,7 @@
 // Detects pods that restart, and data that is recreated, when the new version of the operator takes over. Anything else may be replaced,
 // since that is how an operator migrates its children.
 
+import { firstNames } from '../../../runtime/std/index.js'
 import { didIt } from '../harm.js'
 import { idOf, type Oracle, type StepContext, type Symptom } from '../oracle.js'
 
@@ -23,7 +24,7 @@ export const upgrade: Oracle = context => {
     // A new image restarts a container without replacing its pod.
     if (life === undefined && !paths.some(path => path.endsWith('.image'))) return []
     const rollout = phase.requests.find(({ changed, resource }) => changed && workloads.includes(resource))
-    const how = paths.length === 0 ? 'is replaced by an equal pod' : `changes in ${paths.slice(0, pathsMax).join(', ')}`
+    const how = paths.length === 0 ? 'is replaced by an equal pod' : `changes in ${firstNames(paths, pathsMax)}`
     return symptom('restarted', `${key} is restarted`, `${key} ${how}`, life?.deletion ?? rollout)
   })
 }
