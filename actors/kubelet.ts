@@ -214,7 +214,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     },
     killPod: (_ctx, { workers }, { namespace, name, container }) =>
       workers.find(namespace, name)?.containers.kill(container) ?? notHere(name),
-    isPodPaused: (_ctx, { workers }, pod) => workers.find(pod.namespace, pod.name)?.containers.arePaused(pod.container) ?? true,
+    isPodPaused: (_ctx, { workers, synced }, pod) => workers.find(pod.namespace, pod.name)?.containers.arePaused(pod.container) ?? synced,
     grpcCall: (_ctx, { plugins }, call) => plugins?.called(call),
     grpcMessage: () => undefined, // All calls have one message.
     grpcHalfClosed: () => undefined,

@@ -129,3 +129,14 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
     cluster.until('healed', () => cluster.ready('later'))
   })
 }
+
+t.test('a restarted kubelet confirms no pause before it knows its pods', async t => {
+  const cluster = new Cluster({ args: { runtime: 'simulated' } })
+  cluster.create('a', { containers: [main] })
+  cluster.until('ready', () => cluster.ready('a'))
+  inject(cluster.world, { fault: 'crashThread', thread: kubeletAddress })
+  const ask = () => cluster.world.client.call(kubeletAddress, 1000, 'isPodPaused', { namespace: 'default', name: 'a' })
+  let answer = ask()
+  for (let tries = 0; !answer.ok && tries < 100_000; tries++) answer = ask()
+  t.strictSame(answer, { ok: true, value: false })
+})
