@@ -222,6 +222,10 @@ t.test('a NodePort has rules for other nodes, and needs its node', async t => {
     await link({ [way]: { cut: true, silent: true } })
     t.equal(await a.dial('10.244.3.1', 80, neverMs), 'silence', way)
   }
+  for (const direct of [{ delayMs: 1 }, { loss: 0.000001 }]) {
+    await link({ 'one>two': direct, 'one>three': { loss: 0.999999 } })
+    t.equal(await a.dial('10.244.3.1', 80, neverMs), 'silence', 'a fault of the direct link does not cancel the loss of a hop')
+  }
   await kernel.set({ links: new Map(), stopped: { two: 'down' } })
   t.equal(await a.dial(nodeTwo, 80, soonMs), 'ECONNREFUSED')
   await Promise.all([kernel.set({ stopped: {} }), kernel.services.removeNode('node-2'), kernel.services.removeNode('node-3')])

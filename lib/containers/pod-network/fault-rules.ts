@@ -36,20 +36,13 @@ export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, nu
   const silent = network.silent.flatMap(machine => getOwn(network.machines, machine) ?? [])
   const power = silent.length === 0 ? [] : ['saddr', 'daddr'].map(field => `ip ${field} { ${silent.join(', ')} } goto lost`)
   const map = new LinkMap(network)
-  const allRules: RulesOf = link => blockingRules(link) ?? noiseRules(link, tags, network.traffic?.dnsAddress)
-  const links = map.chain(table, allRules)
+  const delays: RulesOf = link => delayRules(link, tags, network.traffic?.dnsAddress)
+  const allRules: RulesOf = link => blockingRules(link) ?? [...lossRules(lossOf(link)), ...(delays(link) ?? ['accept'])]
   const blocked = map.chain(table, blockingRules)
   const policy = policyRules(table, network.firewall)
-  const jump = (match: string, chain: string | undefined): string[] => (chain === undefined ? [] : [`${match} jump ${chain}`])
   const isOfPod = `ct mark != ${ownMark} ct mark < ${hostNetworkMarkMin}`
   const [arriving, toPod] = [`iif != lo ${isOfPod}`, `oifname ${podLinks} ${isOfPod}`]
   const moved = network.moved.flatMap(movedRule)
-  // A connection to a NodePort also uses the links from its client to that node, and from there to its endpoint.
-  const hops = (rulesOf: RulesOf): string[] => [
-    ...jump('ct status dnat', map.chain(table, rulesOf, 'ct original ip daddr', 'ip daddr')),
-    ...jump('ct status dnat', map.chain(table, rulesOf, 'ip saddr', 'ct original ip daddr'))
-  ]
-  const route = (match: string): string[] => [...hops(blockingRules), ...jump(match, links), ...hops(allRules)]
   const ofHostNetwork = (match: string, sender: EndKey, receiver: EndKey): string[] =>
     network.hasHostNetwork === true ? jump(`ct mark >= ${hostNetworkMarkMin} ${match}`, map.chain(table, allRules, sender, receiver)) : []
   hook('prerouting', 'filter hook prerouting priority mangle + 1', [
@@ -62,7 +55,7 @@ export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, nu
   hook('endpoint', 'filter hook prerouting priority dstnat + 5', jump(`ct mark ${translatedMark} ct state new`, policy))
   hook('translated', 'filter hook prerouting priority dstnat + 10', [
     ...power,
-    ...route(arriving),
+    ...routeRules(table, map, delays, arriving),
     ...ofHostNetwork('iif != lo', 'ip saddr', 'ct mark')
   ])
   // A pod hears of a cut from its own node.
@@ -70,7 +63,7 @@ export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, nu
   hook('output', 'route hook output priority filter + 1', [
     ...power,
     ...told,
-    ...route(toPod),
+    ...routeRules(table, map, delays, toPod),
     ...ofHostNetwork('ct direction original', 'ct mark', 'ip daddr'),
     ...ofHostNetwork('ct direction reply', 'ip saddr', 'ct mark')
   ])
@@ -86,6 +79,23 @@ export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, nu
   return table
 }
 
+const jump = (match: string, chain: string | undefined): string[] => (chain === undefined ? [] : [`${match} jump ${chain}`])
+
+/** One fault can hit several hops and must count once. So the highest loss of any hop applies, and then the first delay. */
+function routeRules(table: Table, map: LinkMap, delays: RulesOf, match: string): string[] {
+  // A connection to a NodePort also uses the links from its client to that node, and from there to its endpoint.
+  const hops = (rulesOf: RulesOf): string[] => [
+    ...jump('ct status dnat', map.chain(table, rulesOf, 'ct original ip daddr', 'ip daddr')),
+    ...jump('ct status dnat', map.chain(table, rulesOf, 'ip saddr', 'ct original ip daddr'))
+  ]
+  const losses = [...new Set(map.links.map(lossOf))].filter(loss => loss > 0).sort((a, b) => b - a)
+  const everyLink = (rulesOf: RulesOf): string[] => [...jump(match, map.chain(table, rulesOf)), ...hops(rulesOf)]
+  const delayed = everyLink(delays)
+  const next = delayed.length === 0 || losses.length === 0 ? 'accept' : `goto ${table.chain('delays', [...delayed, 'accept'])}`
+  const lost = losses.flatMap(loss => everyLink(link => (lossOf(link) === loss ? [...lossRules(loss), next] : undefined)))
+  return [...hops(blockingRules), ...jump(match, map.chain(table, blockingRules)), ...lost, ...delayed]
+}
+
 const cutRules = [
   'tcp flags & (syn | ack) == syn reject with icmp type host-unreachable',
   'ct status dnat meta l4proto tcp reject with tcp reset',
@@ -98,17 +108,23 @@ const dropRules: RulesOf = ({ condition: { cut, loss = 0 } }) => (cut === true |
 
 const blockingRules: RulesOf = link => (link.isRejecting ? cutRules : dropRules(link))
 
+/** The loss of a link that is not blocked. */
+const lossOf = (link: FaultedLink): number => (blockingRules(link) === undefined ? (link.condition.loss ?? 0) : 0)
+
+const lossRules = (loss: number): string[] =>
+  loss > 0 ? [`numgen random mod ${chances} < ${Math.ceil(loss * (chances - 1))} goto lost`] : []
+
 /** The rules end with `accept`, so that a fault that hits several hops of a route counts once. */
-function noiseRules({ to, condition }: FaultedLink, tags: ReadonlyMap<string, number>, dnsAddress: string | undefined): string[] {
-  const { loss = 0 } = condition
+function delayRules(
+  { to, condition }: FaultedLink,
+  tags: ReadonlyMap<string, number>,
+  dnsAddress: string | undefined
+): string[] | undefined {
   const tag = tags.get(JSON.stringify(delayOf(condition)))
+  if (tag === undefined) return undefined
   // The first packet to the outside must take its usual way, where its connection is admitted and masqueraded.
   const delayed = to.kind === 'outside' ? ['ct status confirmed ', ...(dnsAddress === undefined ? [] : [`ip daddr ${dnsAddress} `])] : ['']
-  return [
-    ...(loss > 0 ? [`numgen random mod ${chances} < ${Math.ceil(loss * (chances - 1))} goto lost`] : []),
-    ...(tag === undefined ? [] : delayed.map(match => `${match}meta mark set ${tunnelMark + tag}`)),
-    'accept'
-  ]
+  return [...delayed.map(match => `${match}meta mark set ${tunnelMark + tag}`), 'accept']
 }
 
 /** The part of a condition that needs the tunnel, if there is one. */
