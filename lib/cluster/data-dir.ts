@@ -16,7 +16,7 @@ import {
 } from '../io/control/node/index.js'
 import { hasOwnNetwork } from '../io/network/index.js'
 import type { NodeChanges } from '../plan/index.js'
-import { removeScratch } from '../runtime/threads/index.js'
+import { removeScratch, unlockDirectories } from '../runtime/threads/index.js'
 import { exclusively } from './claim.js'
 import { kabukiCommand } from './command-line.js'
 
@@ -168,11 +168,21 @@ export const wipeDisk = (dataDir: string, machine: string): void => removeTree(p
 
 /** Real containers die a moment after their node. Node's `rm` goes by paths, and would follow a link that one puts in a directory's place. */
 export function removeTree(top: string): void {
-  if (!hasOwnNetwork()) return fs.rmSync(top, { recursive: true, force: true, ...removal })
+  if (!hasOwnNetwork()) return removeByPath(top)
   for (let tries = 0; ; tries++) {
     const { status, stderr, error } = spawnSync('rm', ['-rf', '--', top], { encoding: 'utf8' })
     if (status === 0) return
     if (tries === removal.maxRetries) throw error ?? new Error(stderr.trim())
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, removal.retryDelay << tries)
+  }
+}
+
+function removeByPath(top: string): void {
+  const options = { recursive: true, force: true, ...removal }
+  try {
+    fs.rmSync(top, options)
+  } catch {
+    unlockDirectories(top)
+    fs.rmSync(top, options)
   }
 }

@@ -5,7 +5,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { hasOwnNetwork } from '../../../io/network/index.js'
 import { attempt, credit, machineOf, type PortFactory, portOf, refuse } from '../../../runtime/actor/index.js'
-import type { PortServices } from '../../../runtime/threads/index.js'
+import { type PortServices, unlockDirectories } from '../../../runtime/threads/index.js'
 import { podFolderOf, podsFolderOf, removeDirectory } from '../../directories/index.js'
 import { LogStream, type PodDiskProtocol } from '../index.js'
 import { LogFile, logsIn, namesIn, readLogFile } from './log-files.js'
@@ -44,5 +44,10 @@ async function remove(folder: string): Promise<void> {
   const aside = path.join(path.dirname(folder), `removed-${randomUUID()}`)
   fs.renameSync(folder, aside)
   // A real container that is still dying can replace a directory with a link, which Node's `rm` would follow.
-  await (hasOwnNetwork() ? removeDirectory(aside) : fs.promises.rm(aside, { recursive: true, force: true, maxRetries: 3 }))
+  if (hasOwnNetwork()) return removeDirectory(aside)
+  const removeAll = (): Promise<void> => fs.promises.rm(aside, { recursive: true, force: true, maxRetries: 3 })
+  await removeAll().catch(() => {
+    unlockDirectories(aside)
+    return removeAll()
+  })
 }
