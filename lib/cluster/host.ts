@@ -48,6 +48,8 @@ export class ClusterRuntime extends Runtime {
   readonly bypasses = new Map<string, Set<string>>()
   /** Applies the active link faults to an address whose pod has changed. The fault host sets it. */
   onAssigned: ((address: string) => Promise<void>) | undefined
+  /** Called when a pod, or the node with this name, turns out to have traffic that link faults cannot reach. */
+  onBypass: ((source: Bypass | string) => void) | undefined
   readonly #moved = new Map<string, readonly MovedListener[]>()
 
   static start(options: RuntimeOptions): Promise<ClusterRuntime> {
@@ -91,15 +93,24 @@ export class ClusterRuntime extends Runtime {
     await this.onAssigned?.(served)
   }
 
-  #addBypass({ address, traffic }: Bypass): void {
+  #addBypass(bypass: Bypass): void {
+    const { address, traffic, actions } = bypass
     const served = this.addresses.twinOf(address)
-    this.bypasses.set(served, (this.bypasses.get(served) ?? new Set<string>()).add(traffic))
+    const known = this.bypasses.get(served) ?? new Set<string>()
+    if (known.has(traffic)) return
+    if (actions === undefined) this.bypasses.set(served, known.add(traffic))
+    this.onBypass?.({ ...bypass, address: served })
+  }
+
+  async #addHostNetwork(node: HostNetworkNode): Promise<void> {
+    await this.kernel?.addHostNetwork(node)
+    if (this.kernel?.unmarkedNodes.has(node.machine)) this.onBypass?.(node.machine)
   }
 
   override async publish(name: string, value: unknown): Promise<void> {
     if (name === bypassName) return this.#addBypass(value as Bypass)
     if (name === assignmentName) return this.#assign(value as AddressAssignment)
-    if (name === hostNetworkName) return this.kernel?.addHostNetwork(value as HostNetworkNode)
+    if (name === hostNetworkName) return this.#addHostNetwork(value as HostNetworkNode)
     if (name === natName) return this.kernel?.services.update(value as NatUpdate)
     if (name.startsWith(movedName)) {
       this.#moved.set(name, value as readonly MovedListener[])

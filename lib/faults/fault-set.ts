@@ -11,7 +11,8 @@ export interface InForce extends Aimed {
   hit: Hit
   /** It keeps parts down or paused, so `resume` ends it and a plain `heal` does not. */
   readonly holds: boolean
-  readonly warnings?: readonly string[]
+  /** Grows when traffic that the fault misses is found later. */
+  warnings?: readonly string[]
   readonly sinceMs: number
   untilMs?: number
 }

@@ -10,12 +10,14 @@ import { FaultSet, type InForce } from './fault-set.js'
 import { withoutParts } from './hit.js'
 import type { Act, FaultHost, Hits } from './host.js'
 import { type Aimed, type Hit, noHit } from './kind.js'
-import { aimedMending, type Mending, plainMending } from './mending.js'
+import { bypassWarnings } from './kinds/link-warnings.js'
+import { aimedMending, type Mending, needsCurrentPods, pausedPods, plainMending, resumeWarnings } from './mending.js'
 import { actorsIn, isTransient } from './part-conditions.js'
 import { readFault } from './read-fault.js'
 import { type FaultList, type FaultRecord, hitsInWords, recordOf } from './record.js'
 import { answerOf, answersOf, type Steps } from './steps.js'
 import { aim, wantedFor } from './targets/aim.js'
+import type { Topology } from './targets/topology.js'
 import { warningLine, warningsOf } from './warnings.js'
 import { linesOf, namesOf } from './words.js'
 
@@ -43,6 +45,7 @@ interface Planned extends Pick<InForce, 'hit' | 'holds' | 'warnings'> {
 
 export const inForceMax = 1_000
 const endedMax = 100
+const warningsMax = 20
 
 export class Injector {
   readonly #host: FaultHost
@@ -111,6 +114,14 @@ export class Injector {
     }
     yield* this.#impose()
     yield* this.#perform([{ act: 'kill', target: machine, power: false, stayDown: true }])
+  }
+
+  /** Adds warnings to the active link faults that miss this traffic. `actions` limits the kinds of fault. */
+  warnOfBypasses(found: Pick<Topology, 'bypasses'>, actions?: readonly string[]): void {
+    for (const one of this.#set.all) {
+      if (kindOf(one.fault).takes !== 'link' || actions?.includes(one.fault.action) === false) continue
+      one.warnings = [...new Set([...(one.warnings ?? []), ...bypassWarnings(one.hit, found)])].slice(0, warningsMax)
+    }
   }
 
   // Beginning ------------------------------------------------------------------------------------------
@@ -203,10 +214,15 @@ export class Injector {
     const { ends, restOf, acts, hit, done } = yield* this.#mendingOf(fault)
     yield* this.#refuse(acts)
     const id = fault.id ?? `${fault.action}-${this.#count}`
+    const paused = pausedPods(this.#set.all)
     const ended = yield* this.#end(ends, restOf)
+    const warnings = paused.length === 0 ? [] : resumeWarnings(paused, this.#set.all, this.conditions.parts)
     const said = yield* this.#perform(acts)
     const named = ended.find(one => one.id === fault.targets[0])
-    const record = { ...recordOf({ id, fault, hit, holds: false, sinceMs }), ...(named && { sentence: `You end \`${named.text}\`` }) }
+    const record = {
+      ...recordOf({ id, fault, hit, holds: false, warnings, sinceMs }),
+      ...(named && { sentence: `You end \`${named.text}\`` })
+    }
     this.#tell('began', record)
     // `done` already names the links that were healed and the parts that were resumed.
     const isInDone = (one: FaultRecord): boolean => fault.action === 'resume' || kindOf(one.fault).takes === 'link'
@@ -216,11 +232,12 @@ export class Injector {
     const left = this.#set.all.filter(one => fault.targets.every((text, at) => one.fault.targets[at] === text)).map(one => one.id)
     const how = left.length === 1 ? `\`kabuki chaos heal ${left[0]}\` ends it` : '`kabuki chaos heal --all` ends them'
     const rest = left.length === 0 ? '' : `\nstill active: ${namesOf(left)}; ${how}`
-    return { done: linesOf([...(done === undefined ? said : [done]), ...lines]) + rest, id, targets: record.targets }
+    return injectedOf(record, linesOf([...(done === undefined ? said : [done]), ...lines]) + rest)
   }
 
   *#mendingOf(fault: Fault): Steps<Mending> {
-    const plain = plainMending(fault, this.#set.all)
+    const pods = needsCurrentPods(fault, this.#set.all) ? (yield* answerOf(this.#host.topology({ pods: true }))).pods : []
+    const plain = plainMending(fault, this.#set.all, pods)
     if (plain !== undefined) return plain
     const topology = yield* answerOf(this.#host.topology(wantedFor(fault)))
     try {

@@ -7,12 +7,12 @@ import type { InForce } from './fault-set.js'
 import { unitsOf, withoutParts, withoutUnits } from './hit.js'
 import type { Act } from './host.js'
 import { type Hit, noHit } from './kind.js'
-import { ownerOf } from './part-conditions.js'
+import { ownerOf, type PartConditions } from './part-conditions.js'
 import { aim } from './targets/aim.js'
 import { isOwnName } from './targets/parts.js'
 import { isMeant, keyOf, selectionMatcher, selectionOf } from './targets/pods.js'
 import { type PodTerm, parseTarget } from './targets/syntax.js'
-import type { Topology } from './targets/topology.js'
+import type { PodInfo, Topology } from './targets/topology.js'
 import { isPodLink } from './traffic.js'
 import { linesOf, namesOf, sidesOf } from './words.js'
 
@@ -30,7 +30,11 @@ export interface Mending {
 const nothing: Mending = { ends: [], acts: [], hit: noHit }
 
 /** What needs no look at the cluster, and so works whatever is broken. Undefined: the targets have to be resolved. */
-export function plainMending({ action, targets, all }: Fault, inForce: readonly InForce[]): Mending | undefined {
+export function plainMending(
+  { action, targets, all }: Fault,
+  inForce: readonly InForce[],
+  current: readonly PodInfo[]
+): Mending | undefined {
   const [first, second] = targets
   if (action === 'release') return releasing(first, inForce)
   if (all === true) return { ...nothing, ends: inForce, done: 'healed everything' }
@@ -40,7 +44,7 @@ export function plainMending({ action, targets, all }: Fault, inForce: readonly 
   const named = inForce.find(({ id }) => id === first && second === undefined)
   if (named !== undefined) return ending([named])
   const target = parseTarget(first)
-  return target.of === 'pods' && second === undefined ? podsMending(action, first, target.pods, inForce) : undefined
+  return target.of === 'pods' && second === undefined ? podsMending(action, first, target.pods, inForce, current) : undefined
 }
 
 /** Throws a FaultError. */
@@ -54,7 +58,7 @@ export function aimedMending(fault: Fault, inForce: readonly InForce[], topology
   if (action === 'resume') return resuming(aim(kindOf(fault), fault, topology), inForce, topology)
   const [ones = [], others = []] = targets.map(text => {
     const target = parseTarget(text)
-    if (target.of === 'pods') return podEnds(target.pods, inForce)
+    if (target.of === 'pods') return podEnds(target.pods, inForce, topology.pods)
     return aim({ takes: 'machine', mends: true, reachesForeign: true }, { action, targets: [text] }, topology).machines
   })
   const [inOnes, inOthers] = [new Set(ones), new Set(others)]
@@ -117,20 +121,63 @@ function releasing(rule: string | undefined, inForce: readonly InForce[]): Mendi
   ])
 }
 
+const selectionKeys = ({ selections, sides }: Hit): string[] => [...selections.map(keyOf), ...sides.flat()]
+
+/** Whether it names pods that an active fault may have hit by their labels since it began. */
+export function needsCurrentPods({ targets, all }: Fault, inForce: readonly InForce[]): boolean {
+  const termsOf = (text: string): readonly PodTerm[] => {
+    const target = text.includes('/') ? parseTarget(text) : undefined
+    return target?.of === 'pods' ? target.pods : []
+  }
+  if (all === true || targets.length !== 1 || !targets.flatMap(termsOf).some(term => 'name' in term)) return false
+  return inForce.some(({ hit }) =>
+    selectionKeys(hit)
+      .flatMap(termsOf)
+      .some(term => !('name' in term))
+  )
+}
+
+/** The pods that a fault hit when it began, and those of `current` that it matches. */
+function podsHit(hit: Hit, current: readonly PodInfo[]): PodInfo[] {
+  const matches = selectionMatcher(selectionKeys(hit))
+  return [...hit.pods, ...current.filter(pod => pod.isForeign !== true && matches(pod).length > 0)]
+}
+
+export const pausedPods = (inForce: readonly InForce[]): PodInfo[] =>
+  inForce.flatMap(({ fault, hit }) => (fault.action === 'pause' ? hit.pods : []))
+
+/** Only its kubelet can resume a pod. */
+export function resumeWarnings(pausedBefore: readonly PodInfo[], inForce: readonly InForce[], parts: PartConditions): string[] {
+  const paused = new Set(pausedPods(inForce).map(keyOf))
+  const frozen = pausedBefore.filter(pod => !paused.has(keyOf(pod)) && parts[`${pod.node}/kubelet`] !== undefined)
+  return [...new Set(frozen.map(({ node }) => node))].map(node => {
+    const pods = new Set(frozen.filter(pod => pod.node === node).map(keyOf))
+    return `${namesOf([...pods])} cannot continue while the kubelet is down or paused: run \`kabuki chaos resume ${node}\``
+  })
+}
+
 /** The keys under which these pods can be an end of a link: their own, and those of the selections that matched them. */
-function podEnds(terms: readonly PodTerm[], inForce: readonly InForce[]): string[] {
+function podEnds(terms: readonly PodTerm[], inForce: readonly InForce[], current: readonly PodInfo[]): string[] {
   const matched = inForce.flatMap(({ hit }) =>
-    hit.pods.filter(pod => terms.some(term => isMeant(term, pod))).flatMap(selectionMatcher(hit.sides.flat()))
+    podsHit(hit, current)
+      .filter(pod => terms.some(term => isMeant(term, pod)))
+      .flatMap(selectionMatcher(hit.sides.flat()))
   )
   return [...new Set([...terms.map(term => keyOf(selectionOf(term))), ...matched])]
 }
 
 /** A fault on a label cannot spare one of its pods: it ends whole. */
-function podsMending(action: string, text: string, terms: readonly PodTerm[], inForce: readonly InForce[]): Mending {
-  const linkEnds = new Set(podEnds(terms, inForce))
+function podsMending(
+  action: string,
+  text: string,
+  terms: readonly PodTerm[],
+  inForce: readonly InForce[],
+  current: readonly PodInfo[]
+): Mending {
+  const linkEnds = new Set(podEnds(terms, inForce, current))
   const ways = inForce.flatMap(({ hit }) => hit.ways).filter(way => way.split('>').some(end => linkEnds.has(end)))
   const keys = new Set([...terms.map(term => keyOf(selectionOf(term))), ...ways])
-  const podsOf = ({ hit }: InForce) => hit.pods.filter(pod => terms.some(term => isMeant(term, pod)))
+  const podsOf = ({ hit }: InForce) => podsHit(hit, current).filter(pod => terms.some(term => isMeant(term, pod)))
   const onPods = inForce.filter(one => podsOf(one).length > 0 || unitsOf(one.hit).some(unit => keys.has(unit)))
   // `resume` leaves the other faults of a paused pod active.
   const isResumed = action === 'resume' && onPods.some(({ holds }) => holds)

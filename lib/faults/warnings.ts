@@ -1,5 +1,5 @@
 // A warning names the part of its target that a fault does not reach. Each kind of fault declares its own, and this file adds those that
-// follow from the target alone. They are computed once, when the fault begins, and every report of the fault repeats them.
+// follow from the target alone. They are computed when the fault begins, and every report of the fault repeats them.
 
 import type { Aimed, FaultKind, Hit } from './kind.js'
 import { isMeant, keyOf } from './targets/pods.js'

@@ -61,3 +61,13 @@ t.test('a fault rejects or names what it cannot reach', async t => {
   t.strictSame(warningsOf('pod/web-0'), ['the fault misses datagrams: pod/shop/db-0'])
   t.equal(warningsOf('pod/web-0', 'worker-2'), undefined)
 })
+
+t.test('active link faults warn about traffic that is found later', async t => {
+  const { injector } = after('cut worker-1; slow worker-1; cut worker-2 worker-3')
+  injector.warnOfBypasses({ bypasses: [{ node: 'worker-1', traffic: 'datagrams' }] })
+  injector.warnOfBypasses({ bypasses: [{ node: 'worker-1', traffic: 'connections' }] }, ['slow'])
+  t.strictSame(
+    injector.inForce.map(({ warnings = [] }) => warnings.length),
+    [1, 2, 0]
+  )
+})

@@ -91,3 +91,27 @@ t.test('a corruption needs a whole majority beside it, or --accept-loss', async 
     t.hasStrict(host.performed, [{ act: 'corrupt' }, { act: 'kill' }])
   }
 })
+
+t.test('a replacement pod can be healed by name', async t => {
+  for (const action of ['crash', 'pause', 'cut']) {
+    const host = new NotingHost()
+    host.inject({ action, targets: ['pod/app=web'] })
+    host.seen = withPod({ name: 'web-2' }).seen
+    t.throws(() => host.inject({ action: 'heal', targets: ['pod/shop/db-0'] }), /no fault is active/)
+    host.inject({ action: 'heal', targets: ['pod/web-2'] })
+    t.strictSame(host.ids, [], action)
+  }
+})
+
+t.test('resuming a pod warns if its kubelet stays paused', async t => {
+  const warningsOf = (mending: object) => {
+    const host = new NotingHost()
+    for (const target of ['pod/web-0', 'worker-1/kubelet']) host.inject({ action: 'pause', targets: [target] })
+    host.topology = () => {
+      throw new Error('the cluster was queried')
+    }
+    return host.inject(mending).warnings
+  }
+  t.match(warningsOf({ action: 'resume', targets: ['pod/web-0'] }), [/web-0 cannot continue.*resume worker-1/])
+  t.equal(warningsOf({ action: 'heal', all: true }), undefined)
+})

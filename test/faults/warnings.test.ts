@@ -25,6 +25,12 @@ const cases: [string, object, object, string?][] = [
     'the volumes of real containers lose no unsynced data'
   ],
   [
+    'a power loss of the runtime alone also misses volumes',
+    { action: 'kill', targets: ['worker-1/runc'], power: true },
+    { runtimes: ['runc'], parts: [{ address: 'worker-1/runc', thread: 'worker-1/runc', role: 'runc', state: 'running' }] },
+    'the volumes of real containers lose no unsynced data'
+  ],
+  [
     'kill names the pods that are not running',
     { action: 'kill', ...web, container: 'c' },
     withSecondPod(container({ isRunning: false })),

@@ -21,6 +21,7 @@ import { runSteps } from '../../faults/threads/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import type { ActionLog } from '../control/page.js'
 import { ClusterHost } from './host.js'
+import { watchBypasses } from './traffic.js'
 
 const lookMs = 20
 const delayingActions = ['slow', 'duplicate', 'reorder']
@@ -35,6 +36,7 @@ export class FaultDriver {
     this.#kernel = cluster.runtime.kernel
     this.host = new ClusterHost(cluster, machine => this.injector.turnOff(machine))
     this.injector = new Injector(this.host)
+    watchBypasses(cluster, this.injector)
     this.injector.listen(({ type, record }) => {
       if (type === 'began') cluster.actions.add(cluster, record, kindOf(record.fault).mends !== true)
     })

@@ -1,6 +1,7 @@
 // Applies traffic rules on threads. It finds the addresses of the pods that they name, and follows pods as they start, end or change labels.
 
-import { podMatcher, type Topology } from '../../faults/index.js'
+import { type Injector, podMatcher, type Topology } from '../../faults/index.js'
+import type { Bypass } from '../../io/sockets/index.js'
 import type { PlannedArgs } from '../../plan/index.js'
 import type { TrafficRule } from '../../runtime/actor/index.js'
 import type { ClusterActors } from '../cluster-info.js'
@@ -24,11 +25,26 @@ export function setTraffic({ runtime, plan }: ClusterActors, rules: readonly Tra
   return publish()
 }
 
+const podBypass = (runtime: ClusterActors['runtime'], { address, traffic }: Bypass) => ({
+  node: runtime.addresses.machineOf(address) ?? '',
+  pod: runtime.pods.get(address),
+  traffic
+})
+
+const nodeBypass = (node: string) => ({
+  node,
+  traffic: 'connections that hostNetwork pods open, which needs a delegated cgroup v2 and the kernel module nft_socket'
+})
+
 export function bypassesOf({ runtime }: ClusterActors): Pick<Topology, 'bypasses'> {
-  const ofPods = [...runtime.bypasses].flatMap(([address, kinds]) =>
-    [...kinds].map(traffic => ({ node: runtime.addresses.machineOf(address) ?? '', pod: runtime.pods.get(address), traffic }))
-  )
-  const traffic = 'connections that hostNetwork pods open, which needs a delegated cgroup v2 and the kernel module nft_socket'
-  const bypasses = [...ofPods, ...[...(runtime.kernel?.unmarkedNodes ?? [])].map(node => ({ node, traffic }))]
+  const ofPods = [...runtime.bypasses].flatMap(([address, kinds]) => [...kinds].map(traffic => podBypass(runtime, { address, traffic })))
+  const bypasses = [...ofPods, ...[...(runtime.kernel?.unmarkedNodes ?? [])].map(nodeBypass)]
   return bypasses.length === 0 ? {} : { bypasses }
+}
+
+export function watchBypasses({ runtime }: ClusterActors, injector: Injector): void {
+  runtime.onBypass = source => {
+    if (typeof source === 'string') injector.warnOfBypasses({ bypasses: [nodeBypass(source)] })
+    else injector.warnOfBypasses({ bypasses: [podBypass(runtime, source)] }, source.actions)
+  }
 }

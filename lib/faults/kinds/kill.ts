@@ -1,10 +1,11 @@
 // The `kill` fault stops a machine, thread or actor immediately. Its supervisor restarts it unless it must stay down. For a pod, the
 // running containers get SIGKILL. The kubelet restarts them, so a kill with a duration also kills each new container.
 
+import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Act } from '../host.js'
 import type { Aimed, FaultKind } from '../kind.js'
-import { addEffect } from '../part-conditions.js'
+import { actorsIn, addEffect } from '../part-conditions.js'
 import type { Topology } from '../targets/topology.js'
 import { podWarnings, runtimeWarnings } from '../warnings.js'
 import { linesOf } from '../words.js'
@@ -82,8 +83,17 @@ export function downMsOf({ stayDown, forMs, power }: KillOptions & { readonly fo
   return stayDown === true ? undefined : (forMs ?? (power === true ? bootMs : undefined))
 }
 
-const volumeWarnings = ({ hit }: Aimed, topology: Topology): string[] =>
-  runtimeWarnings(hit, topology, ['runc', 'program', 'stand-in'], containers => `the volumes of ${containers} lose no unsynced data`)
+function volumeWarnings({ hit }: Aimed, topology: Topology): string[] {
+  const names = hit.parts.map(({ name }) => name)
+  const runtimes = actorsIn(names, topology.parts).filter(({ address }) => /\/(containers|runc)$/.test(address))
+  const machines = [...hit.machines, ...runtimes.map(({ address }) => machineOf(address))]
+  return runtimeWarnings(
+    { ...hit, machines },
+    topology,
+    ['runc', 'program', 'stand-in'],
+    containers => `the volumes of ${containers} lose no unsynced data`
+  )
+}
 
 function isKeptFromRunning({ fault, hit }: Aimed<KillOptions>): boolean {
   return hit.selections.length > 0 && fault.forMs !== undefined

@@ -31,7 +31,7 @@ export const datagramWarnings = ({ hit }: Aimed, topology: Topology): string[] =
   )
 
 /** A sender at either end counts, and "all others" includes every sender. */
-function bypassWarnings({ sides }: Hit, { bypasses = [] }: Topology): string[] {
+export function bypassWarnings({ sides }: Hit, { bypasses = [] }: Pick<Topology, 'bypasses'>): string[] {
   const ends = sides.flat()
   const matches = selectionMatcher(ends)
   const missed = bypasses.filter(({ node, pod }) => sides[1].length === 0 || ends.includes(node) || (pod && matches(pod).length > 0))

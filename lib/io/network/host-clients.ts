@@ -7,10 +7,11 @@ import { subscribe } from 'node:diagnostics_channel'
 import type * as net from 'node:net'
 import { isMainThread } from 'node:worker_threads'
 import { type LinkCondition, outside } from '../../runtime/actor/index.js'
-import { isGateway } from '../sockets/index.js'
+import { type Bypass, isGateway } from '../sockets/index.js'
 import { type AddressTable, loopback } from './address-table.js'
 import { carryAccepted, passesNothing, type Route } from './faulty-traffic.js'
 import type { Network } from './network.js'
+import { bypassName } from './routes.js'
 
 /** Whether the host can connect to a pod at this address. */
 export const isLoopbackPod = (addresses: AddressTable, address: string): boolean =>
@@ -32,8 +33,16 @@ export function carryHostClient({ addresses, routes, services }: Network, socket
   // A connection from before the first fault may be a proxy's. Blocking it twice does no harm, but delaying it twice would.
   const isFromHost = routes.hasFaults
   const applied = (link: LinkCondition): LinkCondition => (isFromHost || passesNothing(link) ? link : {})
+  const reportBypass = (): void => {
+    const bypass: Bypass = { address, traffic: "any connection that the host opened earlier to a pod's address", actions: ['slow', 'lose'] }
+    services.directory.publish(bypassName, bypass).catch(() => undefined)
+  }
   const routeNow = (): Route | undefined => {
     const route = routes.to({ address, port }, undefined, outside)
+    // An idle connection causes no warning. Unlike `once`, prepending a listener does not start the flow of data.
+    if (socket.listenerCount('data', reportBypass) > 0) socket.off('data', reportBypass)
+    if (!isFromHost && route !== undefined && !passesNothing(route.out) && !passesNothing(route.back))
+      socket.prependOnceListener('data', reportBypass)
     return route && { out: applied(route.back), back: applied(route.out) }
   }
   carryAccepted(socket, routeNow, services)

@@ -10,6 +10,8 @@ export interface AddressAssignment {
 
 /** Reports traffic of the pod at this address that link faults cannot reach. */
 export interface Bypass {
+  /** If set, only the faults of these kinds that are active now miss the traffic. */
+  readonly actions?: readonly string[]
   readonly address: string
   /** A noun phrase, such as `UDP datagrams`. */
   readonly traffic: string

@@ -31,6 +31,7 @@ export class Performer {
   readonly #objects: Objects
   readonly #observer: Observer
   readonly #cordoned = new Set<string>()
+  #ended: readonly FaultRecord[] = []
 
   constructor(host: ExperimentHost, objects: Objects, observer: Observer) {
     this.#host = host
@@ -42,10 +43,11 @@ export class Performer {
     return this.harms.filter(harm => harm.answer !== undefined)
   }
 
-  /** The distinct warnings of its faults. */
+  /** The distinct warnings of its faults. After `heal`, this includes those that were added while a fault was active. */
   get warnings(): readonly string[] {
     const all = this.injections.flatMap(({ step, answer }) => answer.value?.warnings?.map(text => `${step.fault.action}: ${text}`) ?? [])
-    return [...new Set(all)]
+    const later = this.#ended.flatMap(({ fault, warnings = [] }) => warnings.map(text => `${fault.action}: ${text}`))
+    return [...new Set([...all, ...later])]
   }
 
   *perform(step: Single): Task<Judgement> {
@@ -137,7 +139,8 @@ export class Performer {
       if (!holds) throw new Obstacle(`${node} is still cordoned: ${text}`)
     }
     this.#cordoned.clear()
-    return (yield* answerOf(this.#host.faults())).ended.filter(isOwn)
+    this.#ended = (yield* answerOf(this.#host.faults())).ended.filter(isOwn)
+    return this.#ended
   }
 
   *#uncordon(node: string): Task<Judgement> {
