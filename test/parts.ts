@@ -21,7 +21,7 @@ export const parts: readonly Part[] = [
   { name: 'explore-command', files: /^e2e\/explore-command/, lanes: 1 },
   { name: 'explore', files: /^(e2e|docs)\/explore/, lanes: 1 },
   { name: 'fault-table', files: /^e2e\/fault-table/, lanes: 1 },
-  { name: 'fault-effects', files: /^e2e\/fault-effects/, lanes: 1 },
+  { name: 'fault-effects', files: /^e2e\/fault-effects/, lanes: 1, shares: 2 },
   { name: 'chaos', files: /^(e2e\/(chaos|story|experiments|probes)|docs\/chaos|proof\/experiment)/, lanes: 3 },
   { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-ends))/, lanes: 3 },
   { name: 'containers', files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|namespaces|own-images|programs))/, lanes: 2 },

@@ -53,7 +53,8 @@ export async function runCells(t: Test, runtime: string, start: () => Promise<Ba
     return testbed
   }
   t.teardown(() => testbed?.backend.stop())
-  for (const cell of allCells) {
+  const [share, shares] = (process.env.SHARE ?? '1/1').split('/').map(Number)
+  for (const cell of allCells.filter((_, at) => Math.floor((at * shares) / allCells.length) === share - 1)) {
     const title = `${runtime}: ${cell.name} on ${cell.target}`
     if (!selected.test(title) || !new RegExp(process.env.ONLY ?? '').test(title)) continue
     const outcome = await runCell(cell, prepared, testbed).catch((error: Error) => error)

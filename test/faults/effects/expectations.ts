@@ -83,7 +83,7 @@ function noise(symptom: Symptom): Variant['on'] {
 }
 
 const clock = (...symptoms: Symptom[]): Variant['on'] => ({ ...onNode({ symptoms, spared: ['peer.time'] }), 'control plane': inComponents })
-const unsyncedData = isNotBuilt('unsynced data', /unsynced/)
+const unsyncedData = isNotBuilt('victim.emptyDir', 'unsynced data', /unsynced/)
 
 /** By the name of the fault. */
 export const variants: Readonly<Record<string, readonly Variant[]>> = {
@@ -112,7 +112,13 @@ export const variants: Readonly<Record<string, readonly Variant[]>> = {
   skew: [{ options: { by: '10m' }, on: clock(...isAhead(590)) }],
   drift: [{ options: { rate: 10 }, on: clock(...isAhead(10)) }],
   jump: [{ options: { by: '40m' }, on: clock(...isAhead(2_390), timerFires) }],
-  exhaust: [{ word: 'disk', isFinal: true, on: onNode({ symptoms: [...isDown.symptoms, isNotBuilt('the shortage', /do not run out/)] }) }],
+  exhaust: [
+    {
+      word: 'disk',
+      isFinal: true,
+      on: onNode({ symptoms: [...isDown.symptoms, isNotBuilt('victim.start', 'the shortage', /do not run out/)] })
+    }
+  ],
   shutdown: [{ options: { grace: '0=1s' }, on: onNode(isDown) }],
   terminate: [{ isFinal: true, on: onNode(isDown) }],
   'slow-disk': [{ options: { by: '2s' }, on: { 'control plane': apiFails } }],

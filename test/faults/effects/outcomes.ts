@@ -30,13 +30,17 @@ export function effectsTable(): string {
   const faults = catalogue.flatMap(({ name }) => Object.keys(columns[0]).filter(fault => fault.split(' ')[0] === name))
   const textOf = (outcome: Outcome = 'rejected'): string => outcome.replace(/^(effect|components)$/, '✓').replace('warning:', '⚠')
   const rows = faults.flatMap(fault => {
-    const accepted = Object.keys(targets).filter(target => columns.some(column => column[fault]?.[target]))
+    const accepted = Object.keys(targets).filter(target => columns.some(column => isDistinct(column[fault], target)))
     const cells = accepted.map(target => [target, columns.map(column => textOf(column[fault]?.[target])).join('|')])
     return merged(cells).map(row => [`\`${fault}\``, row])
   })
   const head = ['Fault', 'Target', ...runtimeNames.map(name => headings[name]), 'Simulator']
   return [head.join('|'), head.map(() => '---').join('|'), ...merged(rows)].map(row => `|${row}|`).join('\n')
 }
+
+/** A hostNetwork target is listed only if it has another outcome than the plain one. */
+const isDistinct = (outcomes: Outcomes[string], target: string): boolean =>
+  outcomes[target] !== undefined && outcomes[target] !== outcomes[/^hostNetwork (.+)/.exec(target)?.[1]]
 
 /** Joins the first cells of the rows whose other cells are equal. */
 function merged(rows: readonly string[][]): string[] {

@@ -77,9 +77,9 @@ export const reorders: Symptom = {
   isShown: values => values.some(value => value !== digits && [...value].sort().join('') === digits)
 }
 
-/** No runtime has this effect, so the fault must warn about it wherever a pod can write files. */
-export const isNotBuilt = (subject: string, warning: RegExp): Symptom => ({
-  key: 'victim.emptyDir',
+/** No runtime has this effect, so the fault must warn about it wherever a pod can report that key. */
+export const isNotBuilt = (key: string, subject: string, warning: RegExp): Symptom => ({
+  key,
   subject,
   warning,
   isShown: () => false

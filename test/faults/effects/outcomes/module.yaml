@@ -11,6 +11,7 @@ crash:
   pod: effect
 cut:
   control plane: effect
+  hostNetwork node: effect
   label: effect
   node: effect
   pod: effect
@@ -19,6 +20,7 @@ drift:
   node: "warning: clock"
 duplicate:
   control plane: components
+  hostNetwork node: "warning: UDP"
   label: "warning: UDP"
   node: "warning: UDP"
   pod: "warning: UDP"
@@ -50,6 +52,7 @@ kill:
 kill --power:
   DNS: effect
   control plane: effect
+  hostNetwork node: effect
   kube-proxy: "warning: Service rules"
   kubelet: effect
   node: effect
@@ -62,11 +65,13 @@ kill --stay-down:
   node: effect
 lose:
   control plane: effect
+  hostNetwork node: effect
   label: effect
   node: effect
   pod: effect
 partition:
   control plane: effect
+  hostNetwork node: effect
   label: effect
   node: effect
   pod: effect
@@ -80,6 +85,7 @@ pause:
   pod: effect
 reorder:
   control plane: components
+  hostNetwork node: "warning: UDP"
   label: "warning: UDP"
   node: "warning: UDP"
   pod: "warning: UDP"
@@ -90,6 +96,7 @@ skew:
   node: "warning: clock"
 slow:
   control plane: effect
+  hostNetwork node: effect
   label: effect
   node: effect
   pod: effect

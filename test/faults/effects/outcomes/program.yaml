@@ -1,5 +1,6 @@
 api:
   DNS: effect
+  control plane: effect
   kube-proxy: effect
   kubelet: effect
   node: effect
@@ -10,6 +11,7 @@ crash:
   pod: effect
 cut:
   control plane: effect
+  hostNetwork node: "warning: calls to the host"
   label: "warning: calls to the host"
   node: "warning: calls to the host"
   pod: "warning: calls to the host"
@@ -18,6 +20,7 @@ drift:
   node: "warning: clock"
 duplicate:
   control plane: components
+  hostNetwork node: "warning: UDP"
   label: "warning: UDP"
   node: "warning: UDP"
   pod: "warning: UDP"
@@ -39,6 +42,7 @@ jump:
 kill:
   DNS: components
   control plane: components
+  hostNetwork node: effect
   hostNetwork pod: effect
   kube-proxy: components
   kubelet: components
@@ -48,22 +52,26 @@ kill:
 kill --power:
   DNS: effect
   control plane: effect
+  hostNetwork node: "warning: unsynced data"
   kube-proxy: "warning: Service rules"
   kubelet: effect
   node: "warning: unsynced data"
 kill --stay-down:
   DNS: effect
   control plane: effect
+  hostNetwork node: effect
   kube-proxy: "warning: Service rules"
   kubelet: effect
   node: effect
 lose:
   control plane: effect
+  hostNetwork node: "warning: calls to the host"
   label: "warning: calls to the host"
   node: "warning: calls to the host"
   pod: "warning: calls to the host"
 partition:
   control plane: effect
+  hostNetwork node: "warning: calls to the host"
   label: "warning: calls to the host"
   node: "warning: calls to the host"
   pod: "warning: calls to the host"
@@ -77,6 +85,7 @@ pause:
   pod: effect
 reorder:
   control plane: components
+  hostNetwork node: "warning: UDP"
   label: "warning: UDP"
   node: "warning: UDP"
   pod: "warning: UDP"
@@ -87,6 +96,7 @@ skew:
   node: "warning: clock"
 slow:
   control plane: effect
+  hostNetwork node: "warning: calls to the host"
   label: "warning: calls to the host"
   node: "warning: calls to the host"
   pod: "warning: calls to the host"

@@ -11,6 +11,7 @@ crash:
   pod: effect
 cut:
   control plane: effect
+  hostNetwork node: effect
   label: effect
   node: effect
   pod: effect
@@ -19,6 +20,7 @@ drift:
   node: effect
 duplicate:
   control plane: components
+  hostNetwork node: "warning: UDP"
   label: "warning: UDP"
   node: "warning: UDP"
   pod: "warning: UDP"
@@ -40,6 +42,8 @@ jump:
 kill:
   DNS: components
   control plane: components
+  hostNetwork node: effect
+  hostNetwork pod: effect
   kube-proxy: components
   kubelet: components
   label: effect
@@ -48,22 +52,26 @@ kill:
 kill --power:
   DNS: effect
   control plane: effect
+  hostNetwork node: "warning: unsynced data"
   kube-proxy: "warning: Service rules"
   kubelet: effect
   node: "warning: unsynced data"
 kill --stay-down:
   DNS: effect
   control plane: effect
+  hostNetwork node: effect
   kube-proxy: "warning: Service rules"
   kubelet: effect
   node: effect
 lose:
   control plane: effect
+  hostNetwork node: effect
   label: effect
   node: effect
   pod: effect
 partition:
   control plane: effect
+  hostNetwork node: effect
   label: effect
   node: effect
   pod: effect
@@ -77,6 +85,7 @@ pause:
   pod: effect
 reorder:
   control plane: components
+  hostNetwork node: "warning: UDP"
   label: "warning: UDP"
   node: "warning: UDP"
   pod: "warning: UDP"
@@ -87,6 +96,7 @@ skew:
   node: effect
 slow:
   control plane: effect
+  hostNetwork node: effect
   label: effect
   node: effect
   pod: effect
