@@ -70,7 +70,7 @@ export function backendWarnings(before: readonly Backend[], after: readonly Back
   const old = new Map(before.map(backend => [backend.uid, backend]))
   const kept = new Set(after.map(({ uid }) => uid))
   return [
-    ...(after.some(({ uid, exits }) => exits > (old.get(uid)?.exits ?? exits)) ? [warnings.exited] : []),
+    ...(after.some(({ uid, exits }) => old.get(uid)?.isReady === true && exits > (old.get(uid)?.exits ?? exits)) ? [warnings.exited] : []),
     ...(before.some(({ uid, isReady, hasPreStop }) => isReady && !hasPreStop && !kept.has(uid)) ? [warnings.stopped] : []),
     ...(after.some(({ uid, skipsStartup }) => skipsStartup && !old.has(uid)) ? [warnings.started] : [])
   ]
