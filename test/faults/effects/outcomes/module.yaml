@@ -25,7 +25,7 @@ duplicate:
   node: "warning: UDP"
   pod: "warning: UDP"
 exhaust:
-  node: effect
+  node: "warning: the shortage"
 fail-disk:
   control plane: effect
 fail-probe:
