@@ -20,13 +20,18 @@ const collect = (stream, bytesMax, done) => {
   stream.on('data', chunk => (bytes = Buffer.concat([bytes, chunk])).length >= bytesMax && done(bytes.subarray(0, bytesMax)))
   return stream.on('end', () => done(bytes))
 }
+// Connection tracking sends a reused source port to its earlier endpoint for two minutes, so one experiment's fault could fail the calls
+// of the next. Ports follow the clock instead, and repeat after four minutes.
+let tick = 0
+const nextPort = () => 1024 + ((tick = Math.max(tick + 1, Math.floor(Date.now() / 4))) % 60000)
+const connect = (host, port, done) => net.connect({ host, port, localPort: nextPort() }, done)
 const operations = {
-  dial: ({ address, port }, done) => net.connect(port, address, done),
+  dial: ({ address, port }, done) => connect(address, port, done),
   fetch: ({ address: host, port, method, path, headers, bodyBytesMax }, done, fail) =>
-    http.request({ host, port, method, path, headers, agent: false }, response =>
+    http.request({ host, port, method, path, headers, localPort: nextPort(), agent: false }, response =>
       collect(response, bodyBytesMax, body => done({ status: response.statusCode, body })).on('error', fail)).end(),
   exchange({ transport, address, port, bytes, bodyBytesMax }, done, fail) {
-    if (transport === 'TCP') return collect(net.connect(port, address).end(bytes), bodyBytesMax, done)
+    if (transport === 'TCP') return collect(connect(address, port).end(bytes), bodyBytesMax, done)
     const socket = dgram.createSocket('udp4', done)
     socket.connect(port, address, error => (error ? fail(error) : socket.send(bytes)))
     return Object.assign(socket, { destroy: socket.close })
