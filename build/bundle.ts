@@ -19,8 +19,8 @@ import { buildPage } from './page/page.js'
 const root = fileURLToPath(new URL('../', import.meta.url))
 const checkout = fileURLToPath(new URL('../../', import.meta.url))
 
-/** Supervisors run in the main thread. Controllers and containers run the code of the actor that starts them. */
-const threadStarters = roster.filter(name => !['supervisor', 'controller', 'container'].includes(name))
+/** Supervisors run in the main thread. Controllers, containers and the prober use the bundle of another actor. */
+const threadStarters = roster.filter(name => !['supervisor', 'controller', 'container', 'prober'].includes(name))
 /** The actors in each thread's bundle, by the bundle's name. */
 const threadBundles: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(threadStarters.map(actor => [actor, [actor]])),

@@ -17,6 +17,7 @@ export const rosterUrl = new URL(`${bundle}roster.js`, import.meta.url).href
 export const sharedBundles = {
   'controller-manager': ['controller-manager', 'controller'],
   containers: ['containers', 'container'],
+  dashboard: ['dashboard', 'prober'], // Both start on demand, and one bundle keeps the package smaller.
   kubelet: ['kubelet', 'kube-proxy'],
   'control-plane': ['store', 'apiserver', 'controller-manager', 'controller']
 } as const
@@ -27,6 +28,7 @@ type Layout = Partial<Pick<ClusterShape, 'threads' | 'nodeThreads'>>
 export function bundleOf(actor: string, { threads, nodeThreads }: Layout): string {
   if (threads === 'one' && actor === 'store') return 'control-plane' // The store starts first.
   if (nodeThreads === 'one' && actor === 'kube-proxy') return 'kubelet' // Either may start first.
+  if (actor === 'prober') return 'dashboard'
   return actor === 'controller' ? 'controller-manager' : actor
 }
 
