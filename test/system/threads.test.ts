@@ -134,7 +134,7 @@ t.test('changes of facts are printed only with --show-changes', { timeout }, asy
   const quiet = run()
   t.match(quiet, /count=3/)
   t.notMatch(quiet, /shows/)
-  t.match(run('--show-changes'), /a\/counter +shows count=1\n.*shows count=2\n/)
+  t.match(run('--show-changes'), /a\/counter +shows count=1\n(.*client +timeout\n)*.*shows count=2\n/) // The client may start first.
 })
 
 t.test('a flood of lines is cut, and says so', async t => {
