@@ -25,7 +25,7 @@ const withServers: readonly Scenario[] = [
   {
     title: 'calls fail without DNS, also if many hang at once',
     probes: Array(3).fill({ call: 'service/web', timeout: '3s', ...few }),
-    steps: during('pause', 'dns')
+    steps: [...during('pause', 'dns'), { wait: '12s' }] // The calls of the last 3 s succeed when DNS resumes.
   },
   {
     title: 'a NetworkPolicy blocks a command, and gives other probes a warning',
