@@ -56,6 +56,7 @@ async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
   )
   const hasOwnThreads = actors.some(({ actor, address, thread }) => actor === 'controller' && thread === address)
   t.equal(hasOwnThreads, flags.includes('--controller-threads'))
+  await cluster.end('SIGKILL') // tap removes the data directory before it runs the teardown.
 }
 
 t.test('interrupted, it heals before it leaves, and leaves no namespace', { timeout: 120_000, skip: unlessLong }, async t => {
