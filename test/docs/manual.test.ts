@@ -15,7 +15,9 @@ t.test('the word limits hold', async t => {
   t.ok(guides.length >= 6)
   for (const guide of guides) t.ok(wordsOf(guide) <= 1_000, `${guide.path} has ${wordsOf(guide)} words`)
   const written = docs.filter(({ path }) => !generated.includes(path) && !path.startsWith('docs/lessons/'))
-  const words = written.reduce((sum, page) => sum + wordsOf(page), 0)
+  // The README counts too. Words are counted as by `wc -w`, which includes code blocks and table borders.
+  const readme = pages.find(({ path }) => path === 'README.md')
+  const words = [readme, ...written].reduce((sum, page) => sum + wordsOf(page), 0)
   t.ok(words <= 60_000, `the manual has ${words} words`)
 })
 
