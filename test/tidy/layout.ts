@@ -226,6 +226,9 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'runtime shell program module images')]
   },
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
+  'lib/containers/node-runtimes': {
+    imports: [...base, 'lib/kubernetes/kubelet', ...of('containers', 'images runtime stand-in simulated')]
+  },
   'lib/containers/pod-network': { imports: [...ports, 'lib/kubernetes/network'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/pod-network/node': { imports: [...realPorts, 'lib/kubernetes/network', 'lib/containers/pod-network'], node: true },
   'lib/containers/runc/volumes': {
@@ -361,7 +364,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/protobuf',
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy'),
-      ...of('containers', 'runtime pod-network runc shell program module images stand-in simulated'),
+      ...of('containers', 'runtime pod-network runc shell program module images stand-in node-runtimes'),
       'lib/proof/probe',
       'lib/system/controller',
       'lib/page/live',

@@ -1,0 +1,3 @@
+// This folder selects and creates the container runtimes of a node.
+
+export { createNodeRuntimes, type NodeRuntimesOptions } from './node-runtimes.js'

@@ -1,0 +1,61 @@
+// Creates the container runtimes that a kubelet's options select. A runc node also has the stand-in runtime, which runs
+// the images that the user has added to the cluster.
+
+import { type ContainerRuntime, type KubeletOptions, type RuntimeListener, Runtimes } from '../../kubernetes/kubelet/index.js'
+import { type Context, machineOf } from '../../runtime/actor/index.js'
+import { findModule, imageResolver, type ModuleImage, saysMissing } from '../images/index.js'
+import { type ActorRuntimeOptions, RuncRuntime, runcAddress } from '../runtime/index.js'
+import { SimulatedRuntime } from '../simulated/index.js'
+import { containersThread, StandInRuntime } from '../stand-in/index.js'
+
+export interface NodeRuntimesOptions extends Pick<KubeletOptions, 'runtime' | 'tls'> {
+  /** The start delay of simulated containers, on the cluster's clock. The default is 0. */
+  readonly startDelayMs?: number
+  /** The images that the user has added to the cluster. */
+  readonly images?: readonly ModuleImage[]
+  /** How to treat an image that has no stand-in. The default is `refuse`. */
+  readonly unknownImages?: 'refuse' | 'simulate'
+  /** The supervisor sets this at the kubelet's first start after the whole machine was down. */
+  readonly boot?: 'restarted' | 'replaced'
+}
+
+interface NodeRuntimesDependencies {
+  readonly listener: RuntimeListener
+  /** Returns the latest value of the option `images`, which can change while the kubelet runs. */
+  readonly currentImages: () => readonly ModuleImage[] | undefined
+  /** Starts a runtime's actor unless it is already running. */
+  readonly startActor: (address: string) => void
+}
+
+export function createNodeRuntimes(
+  ctx: Context<unknown>,
+  options: NodeRuntimesOptions,
+  { listener, currentImages, startActor }: NodeRuntimesDependencies
+): Runtimes {
+  const { tls, boot, startDelayMs = 0, unknownImages = 'refuse' } = options
+  const isUserImage = (image: string): boolean => findModule(image, currentImages() ?? []) !== undefined
+  const resolve = imageResolver(unknownImages)
+  const pull = (image: string) => {
+    const pulled = resolve(image, currentImages())
+    return pulled.ok && tls ? { ...pulled, kubeletCertificate: { certPem: tls.certPem, keyPem: tls.keyPem } } : pulled
+  }
+  if (options.runtime === 'simulated') {
+    const simulated = new SimulatedRuntime(ctx, { startDelayMs, exited: listener.containerExited, pull, isMissing: saysMissing, boot })
+    return new Runtimes([simulated], isUserImage)
+  }
+
+  const machine = machineOf(ctx.self)
+  const actorOptions = <A extends ActorRuntimeOptions['actor']>(actor: A, runtime: () => ContainerRuntime) => ({
+    machine,
+    actor,
+    need: () => startActor(actor),
+    runs: () => listener.actorResponded(actor, runtime())
+  })
+  const standIn: ContainerRuntime = new StandInRuntime(ctx, { ...actorOptions(containersThread(machine), () => standIn), pull })
+  if (options.runtime !== 'runc') return new Runtimes([standIn], isUserImage)
+  const runc: ContainerRuntime = new RuncRuntime(ctx, {
+    ...actorOptions(runcAddress(machine), () => runc),
+    changed: listener.statusChanged
+  })
+  return new Runtimes([runc, standIn], isUserImage)
+}

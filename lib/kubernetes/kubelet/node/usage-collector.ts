@@ -1,0 +1,38 @@
+// Collects the resource usage of a node from its container runtimes, and adds the usage that `exhaust` has injected.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { ClientContext, NodeUsage } from '../../client/index.js'
+import { containersOf } from '../container-view.js'
+import type { Evictor } from '../eviction/evictor.js'
+import type { PodWorker } from '../pods/worker.js'
+import type { PodWorkers } from '../pods/workers.js'
+import type { Runtimes } from './runtimes.js'
+import { UsageMeter } from './usage.js'
+
+interface UsageCollectorDependencies {
+  readonly ctx: ClientContext
+  readonly workers: PodWorkers
+  readonly runtimes: Runtimes
+  readonly evictor: Evictor
+}
+
+export class UsageCollector {
+  readonly #dependencies: UsageCollectorDependencies
+  readonly #meter = new UsageMeter()
+
+  constructor(dependencies: UsageCollectorDependencies) {
+    this.#dependencies = dependencies
+  }
+
+  *collect(): Flow<NodeUsage> {
+    const { ctx, workers, runtimes, evictor } = this.#dependencies
+    const pods = [...workers.values()]
+    const containerStats = yield* runtimes.gather(pods, containerIdsOf, (runtime, ids) => runtime.works(ids))
+    const usage = this.#meter.look(pods, containerStats, ctx.clusterMs)
+    const { memory, disk } = evictor.taken
+    return { ...usage, memoryBytes: usage.memoryBytes + memory, otherDiskBytes: disk }
+  }
+}
+
+const containerIdsOf = (worker: PodWorker): readonly string[] =>
+  containersOf(worker.pod).flatMap(({ name }) => worker.view(name)?.run?.id ?? [])

@@ -1,0 +1,23 @@
+// The options of a kubelet, except for those that only its container runtimes read.
+
+import type { HttpListenOptions } from '../../io/http/index.js'
+import type { ApiRef } from '../client/index.js'
+import type { NodePace } from './node/agent.js'
+import type { NodeArgs } from './node/facts.js'
+import type { PodFault } from './pod-faults.js'
+import type { StaticPodsOptions } from './static-pods/static-pods.js'
+
+export interface KubeletOptions extends NodeArgs, StaticPodsOptions, Partial<NodePace> {
+  readonly apiservers: readonly ApiRef[]
+  /** Extra time on the cluster's clock that a pod takes to start and a container to stop. The default is 0. */
+  readonly podDelayMs?: number
+  /**
+   * The kubelet's directory on the host. Plugins register through a socket in its `plugins_registry` folder. Without a
+   * directory, no plugin can register.
+   */
+  readonly root?: string
+  /** The TLS settings of the kubelet's HTTPS server. Without them, the server is not started. */
+  readonly tls?: NonNullable<HttpListenOptions['tls']>
+  /** The pod faults that are active when the kubelet starts. The supervisor sets this. */
+  readonly faults?: readonly PodFault[]
+}

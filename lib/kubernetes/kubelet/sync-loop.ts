@@ -1,0 +1,86 @@
+// The kubelet's main loop. It recovers the containers that an earlier incarnation left running, passes the node's pods
+// from the API to the pod workers, and relists containers periodically. It also publishes whether the kubelet is ready.
+
+import { type Context, type Flow, sleep } from '../../runtime/actor/index.js'
+import { type ApiClient, Informer, resources } from '../client/index.js'
+import type { Pod } from '../kinds/index.js'
+import type { Evictor } from './eviction/evictor.js'
+import type { Runtimes } from './node/runtimes.js'
+import type { KubeletPlugins } from './plugins/kubelet-plugins.js'
+import type { RuntimeMonitor } from './pods/runtime-monitor.js'
+import type { PodWorkers } from './pods/workers.js'
+
+interface SyncLoopDependencies {
+  readonly ctx: Context<unknown>
+  readonly client: ApiClient
+  readonly node: string
+  readonly workers: PodWorkers
+  readonly runtimes: Runtimes
+  readonly runtimeMonitor: RuntimeMonitor
+  readonly evictor: Evictor
+  readonly plugins: KubeletPlugins | undefined
+}
+
+/** Runtimes report each container exit in a message, so the relist only has to catch lost messages. */
+const relistIntervalMs = 30_000
+const recoverRetryMs = 100
+
+export class SyncLoop {
+  readonly #dependencies: SyncLoopDependencies
+  #isNodeRegistered = false
+  #isSynced = false
+  #publishedPodCount = 0
+
+  constructor(dependencies: SyncLoopDependencies) {
+    this.#dependencies = dependencies
+  }
+
+  /** Whether the pod workers have received the initial list of the node's pods. */
+  get isSynced(): boolean {
+    return this.#isSynced
+  }
+
+  handleNodeRegistered(): void {
+    this.#isNodeRegistered = true
+    this.#publishFacts()
+  }
+
+  *run(): Flow<void> {
+    const { workers, runtimes, runtimeMonitor, evictor, plugins } = this.#dependencies
+    for (const runtime of runtimes.all) while (!(yield* runtime.recover())) yield* sleep('real', recoverRetryMs)
+    if (plugins !== undefined) yield* plugins.start()
+    this.#watchPods()
+    if (runtimes.usual.capabilities.programs) evictor.start()
+    for (;;) {
+      yield* sleep('real', relistIntervalMs)
+      if (workers.size !== this.#publishedPodCount) this.#publishFacts()
+      yield* runtimeMonitor.relist()
+    }
+  }
+
+  #watchPods(): void {
+    const { ctx, client, node, workers, runtimes, plugins } = this.#dependencies
+    const informer = new Informer<Pod>(ctx, client, { resource: resources.pods, fieldSelector: `spec.nodeName=${node}` })
+    const initialPods: Pod[] = []
+    informer.addHandler({
+      add: (pod, isInitial) => (isInitial ? void initialPods.push(pod) : workers.add(pod)),
+      update: (_old, pod) => workers.add(pod),
+      delete: pod => workers.delete(pod)
+    })
+    informer.whenSynced(() => {
+      workers.takeOver(initialPods.splice(0))
+      // Pods that were deleted while the kubelet was down may have left containers, volumes and devices behind.
+      runtimes.removeOrphans(workers.uids())
+      plugins?.keep(workers.uids())
+      this.#isSynced = true
+      this.#publishFacts()
+    })
+    informer.start()
+  }
+
+  #publishFacts(): void {
+    const { ctx, workers, runtimes } = this.#dependencies
+    this.#publishedPodCount = workers.size
+    ctx.show({ ready: this.#isNodeRegistered && this.#isSynced, pods: workers.size, runtime: runtimes.usual.name })
+  }
+}
