@@ -155,7 +155,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/kubernetes/scheduler': {
     imports: component,
-    parts: ['framework', 'dra', 'volumes', 'cache', 'plugins', 'queue', 'config', 'schedule', 'extenders'],
+    parts: ['framework', 'dra', 'volumes', 'cache', 'plugins', 'queue', 'config', 'schedule', 'extenders', 'pre-bind', 'loop'],
     partsShareTypes: true // A plugin is handed the cache, whose parts answer in the framework's types.
   },
   'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'] }, // Which nodes a pod fits.

@@ -1,0 +1,48 @@
+// Evicts the victims of preemption. Each victim gets a `DisruptionTarget` condition with the reason, and is then
+// deleted.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type ApiClient, type ClientContext, isNotFound, resources } from '../../client/index.js'
+import { type Condition, setCondition } from '../../object/index.js'
+import { defaultSchedulerName } from '../config/profile.js'
+import type { PodInfo } from '../framework/pod-info.js'
+import type { Scheduler } from '../scheduler.js'
+import type { PodReporter } from './pod-reporter.js'
+
+export class VictimEvictor {
+  readonly #ctx: ClientContext
+  readonly #client: ApiClient
+  readonly #core: Scheduler
+  readonly #reporter: PodReporter
+
+  constructor(ctx: ClientContext, client: ApiClient, core: Scheduler, reporter: PodReporter) {
+    this.#ctx = ctx
+    this.#client = client
+    this.#core = core
+    this.#reporter = reporter
+  }
+
+  *evict(victim: PodInfo, preemptor: PodInfo, nodeName: string): Flow<void> {
+    if (victim.terminating) return
+    const { generation } = victim.pod.metadata
+    const desired: Condition = {
+      type: 'DisruptionTarget',
+      status: 'True',
+      ...(generation === undefined ? {} : { observedGeneration: generation }),
+      reason: 'PreemptionByScheduler',
+      message: `${preemptor.pod.spec.schedulerName ?? defaultSchedulerName}: preempting to accommodate a higher priority pod`
+    }
+    const before = victim.pod.status?.conditions ?? []
+    const condition = setCondition(before, desired, this.#ctx.clusterMs).find(({ type }) => type === desired.type)
+    if (condition !== undefined) yield* this.#reporter.patchStatus(victim, { conditions: [condition] })
+    const result = yield* this.#client.delete(resources.pods, victim.pod.metadata, { preconditions: { uid: victim.uid } })
+    if (result.ok) {
+      this.#reporter
+        .recorderFor(preemptor)
+        .event(victim.pod, 'Normal', 'Preempted', `Preempted by pod ${preemptor.uid} on node ${nodeName}`)
+    } else if (!isNotFound(result)) {
+      this.#core.spared(victim.uid, preemptor.uid, this.#ctx.clusterMs)
+      this.#ctx.log('victim not deleted', { pod: victim.key, message: result.error.message })
+    }
+  }
+}
