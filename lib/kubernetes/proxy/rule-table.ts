@@ -1,0 +1,93 @@
+// Holds the current rules of one kube-proxy, routes connections by them, and records its recent decisions.
+
+import type { Destination, Listener, SocketAddress, Transport } from '../../io/sockets/index.js'
+import type { Service } from '../kinds/index.js'
+import { Balancer, type ProxyMode } from './balancer.js'
+import { Decisions, type Explanation, wantedBy } from './decisions.js'
+import { type ReportedListener, reportedListener } from './dns-routes.js'
+import { type Rule, ruleName, withoutRules } from './rules.js'
+
+export interface ProxiedConnection {
+  readonly transport: Transport
+  readonly listener: SocketAddress
+  readonly client: SocketAddress
+  /** This is true if the client is a pod or a node, and did not dial the address of another node. */
+  readonly inside: boolean
+}
+
+export interface ProxyRoute {
+  readonly endpoints: readonly Destination[]
+  /** If this is set, the sockets port tries only the endpoint that has the fewest connections. */
+  readonly isFewest?: true
+}
+
+export class RuleTable {
+  readonly #node: string
+  readonly #mode: ProxyMode
+  readonly #balancer: Balancer
+  readonly #decisions = new Decisions()
+  readonly #byName = new Map<string, Rule>()
+  readonly #byService = new Map<string, readonly Rule[]>()
+
+  constructor(node: string, mode: ProxyMode, random: () => number) {
+    this.#node = node
+    this.#mode = mode
+    this.#balancer = new Balancer(mode, random)
+  }
+
+  /** A live view of the rules, by the `namespace/name` of their Service. Services without rules are omitted. */
+  get byService(): ReadonlyMap<string, readonly Rule[]> {
+    return this.#byService
+  }
+
+  replace(serviceKey: string, rules: readonly Rule[]): void {
+    const oldRules = this.#byService.get(serviceKey) ?? []
+    for (const rule of oldRules) this.#byName.delete(rule.name)
+    for (const rule of rules) this.#byName.set(rule.name, rule)
+    for (const { servicePort } of oldRules) if (!rules.some(rule => rule.servicePort === servicePort)) this.#balancer.forget(servicePort)
+    if (rules.length > 0) this.#byService.set(serviceKey, rules)
+    else this.#byService.delete(serviceKey)
+  }
+
+  find(listener: Listener): Rule | undefined {
+    return this.#byName.get(ruleName(listener))
+  }
+
+  route({ transport, listener, client, inside }: ProxiedConnection, nowMs: number): ProxyRoute {
+    const rule = this.find({ ...listener, transport })
+    if (rule === undefined) return { endpoints: [] }
+    const choice = this.#balancer.choose(rule, client.address, inside, nowMs)
+    this.#decisions.note(nowMs, client.address, rule, choice)
+    return { endpoints: choice.endpoints, ...(choice.isFewest === true ? { isFewest: true } : {}) }
+  }
+
+  /**
+   * Returns the listeners that the fabric should have. A rule without endpoints must refuse connections, like
+   * upstream's REJECT rule. On a loopback address the operating system does that if there is no listener. Other
+   * addresses are listed with `isRefused`.
+   */
+  listListeners(): readonly ReportedListener[] {
+    return [...this.#byName.values()].flatMap(rule => {
+      const { listener, endpoints, endpointsInside } = rule
+      if (endpoints.length + endpointsInside.length > 0) return [reportedListener(rule)]
+      return listener.address.startsWith('127.') ? [] : [{ ...listener, isRefused: true }]
+    })
+  }
+
+  /**
+   * Returns the rules and recent decisions that match the target, and the reason if a matching Service has no rules.
+   */
+  explain(target: string, services: readonly Service[]): Explanation {
+    const matchesTarget = wantedBy(target)
+    const rules = [...this.#byName.values()]
+      .filter(matchesTarget)
+      .map(({ name, service, endpoints }) => ({ name, service, endpoints: endpoints.map(({ address, port }) => ({ address, port })) }))
+    const decisions = this.#decisions.of(({ rule, service }) => matchesTarget({ name: rule, service }))
+    const servicesWithoutRules = services.flatMap(service => {
+      const key = `${service.metadata.namespace}/${service.metadata.name}`
+      const reason = matchesTarget({ name: '', service: key }) ? withoutRules(service) : undefined
+      return reason === undefined ? [] : [{ service: key, why: reason }]
+    })
+    return { node: this.#node, mode: this.#mode, rules, decisions, others: servicesWithoutRules }
+  }
+}
