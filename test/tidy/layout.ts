@@ -182,6 +182,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     partsShareTypes: true // `PodHost` names all that the kubelet lends to its pods.
   },
   'lib/kubernetes/proxy': { imports: component },
+  'lib/kubernetes/fabric': { imports: [...component, 'lib/kubernetes/proxy'] },
 
   'lib/containers/registry': { imports: ['lib/runtime/std'] },
   'lib/containers/registry/node': { imports: ['lib/runtime/std', 'lib/containers/registry'], node: true },
@@ -363,7 +364,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...component,
       'lib/runtime/protobuf',
       ...of('store', 'storage raft member etcd etcd-storage'),
-      ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy'),
+      ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy fabric'),
       ...of('containers', 'runtime pod-network runc shell program module images stand-in node-runtimes'),
       'lib/proof/probe',
       'lib/system/controller',
