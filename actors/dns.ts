@@ -1,7 +1,9 @@
-// dns: the cluster's DNS server, which is the default endpoint of the Service `kube-dns`.
+// The cluster's DNS server, which is the default endpoint of the Service `kube-dns`. The fabric has it started at the
+// first lookup. It receives queries from the dns port, and watches Services and EndpointSlices through the API servers.
+// The logic that resolves names is in lib/kubernetes/proxy/cluster-dns.ts.
 //
-// It listens only after it has read all Services and EndpointSlices, so it never denies a name that it has not seen yet. Without an API server
-// it keeps answering from what it last read.
+// The server listens only after its informers have synced, so it never denies a name just because it has not loaded it
+// yet. While the API is unavailable, it responds from its cache.
 
 import { type DnsOwner, dnsPort } from '../lib/io/dns/index.js'
 import type { SocketAddress } from '../lib/io/sockets/index.js'
@@ -11,6 +13,7 @@ import { answerTo, isForeign, serviceOf } from '../lib/kubernetes/proxy/index.js
 import { type Actor, ask, type Context, type Flow, sleep } from '../lib/runtime/actor/index.js'
 
 export interface ClusterDnsProtocol extends DnsOwner {
+  /** The fabric polls this while it holds back the first lookups. */
   isListening(): boolean
 }
 
@@ -24,10 +27,10 @@ interface DnsState {
   readonly args: DnsArgs
   readonly services: Informer<Service>
   readonly slices: Informer<EndpointSlice>
-  phase: 'reading' | 'binding' | 'listening'
+  phase: 'syncing' | 'binding' | 'listening'
 }
 
-const listenMs = 5_000
+const listenTimeoutMs = 5_000
 const retryMs = 1_000
 
 export const dns: Actor<ClusterDnsProtocol, DnsArgs, DnsState> = {
@@ -40,33 +43,33 @@ export const dns: Actor<ClusterDnsProtocol, DnsArgs, DnsState> = {
     services.start()
     slices.start()
     ctx.show({ ready: false })
-    return { args, services, slices, phase: 'reading' }
+    return { args, services, slices, phase: 'syncing' }
   },
   on: {
     isListening: (_ctx, { phase }) => phase === 'listening',
-    question(_ctx, { args, services, slices }, question) {
-      const answer = answerTo(question, {
+    question(_ctx, { args, services, slices }, query) {
+      const response = answerTo(query, {
         hasHostAlias: args.hasHostAlias === true,
         service: key => services.store.get(key),
         slices: key => slices.store.byIndex('service', key),
         services: () => services.store.values()
       })
-      return isForeign(question, answer) ? { ...answer, isForeign: true } : answer
+      return isForeign(query, response) ? { ...response, isForeign: true } : response
     }
   },
   settled(ctx, state) {
-    if (state.phase !== 'reading' || !state.services.synced || !state.slices.synced) return
+    if (state.phase !== 'syncing' || !state.services.synced || !state.slices.synced) return
     state.phase = 'binding'
     ctx.run(listen(ctx, state))
   }
 }
 
-/** Retries, because the previous instance may still hold the port. */
+/** Retries, because the previous incarnation may still hold the port. */
 function* listen(ctx: Context<ClusterDnsProtocol>, state: DnsState): Flow<void> {
   for (;;) {
-    const answer = yield* ask(ctx.port(dnsPort), listenMs, 'serve', state.args.listen)
-    if (answer.ok) break
-    ctx.show({ ready: false, problem: `cannot listen: ${answer.error.detail}` })
+    const reply = yield* ask(ctx.port(dnsPort), listenTimeoutMs, 'serve', state.args.listen)
+    if (reply.ok) break
+    ctx.show({ ready: false, problem: `cannot listen: ${reply.error.detail}` })
     yield* sleep('real', retryMs)
   }
   state.phase = 'listening'

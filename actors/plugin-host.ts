@@ -1,7 +1,10 @@
-// Plugin host: runs a user's scheduler plugin in a thread of its own, for the scheduler of its machine.
+// The plugin host runs a user's scheduler plugin in a separate thread. It serves `filter` and `score` requests from the
+// scheduler of its machine, and keeps its own cache of the cluster by watching the API servers.
 //
-// It follows the cluster as the scheduler does. A plugin that throws is told with its fault; one that hangs is ended with its thread, and the
-// supervisor starts both again.
+// If the plugin throws, the request is rejected with the error's message. If it hangs, its thread is terminated, and
+// the supervisor restarts the thread and this actor.
+//
+// The protocol is in lib/kubernetes/scheduler/extenders/user-plugin.ts, and the logic is in plugin-host.ts beside it.
 
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
 import {
@@ -21,25 +24,27 @@ export interface PluginHostArgs {
 }
 
 interface PluginHostState {
+  /** This scheduler has no profiles and schedules nothing. It only holds the cluster cache that the plugin reads. */
   readonly core: Scheduler
   readonly informers: SchedulerInformers
 }
 
-const lookMs = 20
-const catchUpMs = 2
+const syncPollMs = 20
+const catchUpPollMs = 2
 
 export const pluginHostOf = (plugin: Plugin): Actor<PluginHostProtocol, PluginHostArgs, PluginHostState> => {
-  const handlerOf = <R>(run: (plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: SchedulerInformers['podOf']) => R) =>
-    function* (_ctx: unknown, { core, informers }: PluginHostState, question: PluginQuestion): Flow<R | Refusal> {
-      while (!informers.hasSeen(question.seen)) yield* sleep('real', catchUpMs)
+  /** Each handler waits until this actor's cache has caught up with the scheduler's, and then calls the plugin. */
+  const createHandler = <R>(run: (plugin: Plugin, core: Scheduler, request: PluginQuestion, podOf: SchedulerInformers['podOf']) => R) =>
+    function* (_ctx: unknown, { core, informers }: PluginHostState, request: PluginQuestion): Flow<R | Refusal> {
+      while (!informers.hasSeen(request.seen)) yield* sleep('real', catchUpPollMs)
       try {
-        return run(plugin, core, question, key => informers.podOf(key))
+        return run(plugin, core, request, key => informers.podOf(key))
       } catch (error) {
         return refuse(faultCode, error instanceof Error ? error.message : String(error))
       }
     }
   return {
-    name: 'judge', // Released traces and plans have this name.
+    name: 'judge', // This name must stay, because the traces and topologies of released versions contain it.
     init(ctx, { apiservers }) {
       const client = new ApiClient(ctx, { apiservers, fieldManager: 'kube-scheduler' })
       const core = new Scheduler({ random: ctx.random, profiles: [] })
@@ -47,10 +52,10 @@ export const pluginHostOf = (plugin: Plugin): Actor<PluginHostProtocol, PluginHo
     },
     on: {
       *ready(_ctx, { informers }) {
-        while (!informers.synced) yield* sleep('real', lookMs)
+        while (!informers.synced) yield* sleep('real', syncPollMs)
       },
-      filter: handlerOf(filterBy),
-      score: handlerOf(scoresBy)
+      filter: createHandler(filterBy),
+      score: createHandler(scoresBy)
     }
   }
 }
