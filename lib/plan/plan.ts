@@ -22,6 +22,7 @@ import {
 } from '../kubernetes/network/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import { familyOf } from '../runtime/std/index.js'
+import type { ChildSpec } from '../runtime/supervisor/index.js'
 import { type AddedController, controllerMachine } from './controllers.js'
 import { dnsArgs, dnsDemand, hasDns, nameServerOf } from './dns.js'
 import type { ClusterGround } from './ground.js'
@@ -29,13 +30,7 @@ import { addedNode, control, hasNodes, nodeIndexes, nodesMax, wiredNodes, worker
 import type { ClusterShape } from './shape.js'
 import { matesOf, shared } from './shared-threads.js'
 
-export interface ChildSpec {
-  readonly address: string
-  readonly actor: string // Its name in the roster.
-  readonly args: unknown
-  readonly thread: string
-  readonly onDemand?: true
-}
+export type { ChildSpec }
 
 export interface MachinePlan {
   readonly name: string

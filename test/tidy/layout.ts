@@ -98,6 +98,7 @@ const state = of('store', 'storage mvcc member')
 export const layout: Readonly<Record<string, Folder>> = {
   'lib/runtime/std': { imports: [], packages: ['@noble/hashes'] },
   'lib/runtime/actor': { imports: ['lib/runtime/std'] },
+  'lib/runtime/supervisor': { imports: base },
   'lib/runtime/trace': { imports: [] },
   'lib/runtime/protobuf': { imports: ['lib/runtime/std'] },
   'lib/runtime/sim': { imports: [...base, 'lib/runtime/trace'] },
@@ -251,6 +252,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/plan': {
     imports: [...base, ...of('kubernetes', 'gates names network')],
     types: [
+      'lib/runtime/supervisor',
       'lib/io/sockets',
       'lib/store/etcd-storage',
       ...of('kubernetes', 'client apiserver scheduler controllers kubelet proxy'),
@@ -362,7 +364,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   actors: {
     imports: [
       ...component,
-      'lib/runtime/protobuf',
+      ...of('runtime', 'supervisor protobuf'),
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy fabric'),
       ...of('containers', 'runtime pod-network runc shell program module images stand-in node-runtimes'),
@@ -631,6 +633,5 @@ export interface Ratchet {
 export const longFiles: readonly Ratchet[] = []
 
 export const longFunctions: readonly Ratchet[] = [
-  { name: 'actors/supervisor.ts: supervisorOf', lines: 69, reason: 'an actor that closes over how its children are found' },
   { name: 'lib/io/http/node/port.ts: http', lines: 73, reason: 'an actor that closes over its listeners' }
 ]

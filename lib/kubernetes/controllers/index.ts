@@ -97,6 +97,6 @@ export const controllersOf = (wanted: readonly string[]): Selection => select(co
 export const controllerNamed = (name: string): ControllerDefinition | undefined => controllers.find(one => one.name === name)
 
 export { type ControllerDefinition, ControllerScope, type Reconciled } from './controller.js'
-export { LazyStart } from './lazy-start.js'
+export { type ControllerManagerConfig, LeaderElectedControllers } from './leader-elected-controllers.js'
 export { type ControllerOptions, controllerDefaults } from './options.js'
 export { type ScopeState, scopeHandlers, scopeStateOf } from './scope-handlers.js'

@@ -1,0 +1,162 @@
+// Ties the controllers to the controller manager's leader election, and publishes the manager's status.
+//
+// While the manager holds the Lease, each controller starts when it is first needed (lazy-start.ts). When the manager
+// loses the Lease, it stops the controllers that need it, and campaigns again only after all of them have ended.
+
+import type { Context, Delay } from '../../runtime/actor/index.js'
+import { ApiClient, type ApiRef, Elector, electionDefaults, identityOf } from '../client/index.js'
+import { isOfOtherMember } from '../names/index.js'
+import type { ControllerDefinition } from './controller.js'
+import { ControllerSupervisor } from './controller-supervisor.js'
+import { type EnabledControllers, findEnabledControllers } from './enabled-controllers.js'
+import { LazyStart } from './lazy-start.js'
+import type { ControllerOptions } from './options.js'
+import type { Selection } from './selection.js'
+
+export interface ControllerManagerConfig {
+  readonly apiservers: readonly ApiRef[]
+  readonly options?: Partial<ControllerOptions>
+  /** If set, each controller runs in its own thread, which is named after the controller's address. */
+  readonly controllerThreads?: 'each'
+  /** The addresses of the controllers that an injected fault holds down. The supervisor sets this. */
+  readonly keptDown?: readonly string[]
+  /** Identifies the process when several processes form one cluster. */
+  readonly startId?: string
+  readonly election?: { readonly leaseDurationMs: number; readonly renewDeadlineMs: number; readonly retryPeriodMs: number }
+}
+
+type SpawnController = (address: string, name: string, options: { readonly thread: string } | undefined) => void
+
+export class LeaderElectedControllers {
+  readonly #ctx: Context<unknown>
+  readonly #selection: Selection
+  readonly #enabled: EnabledControllers
+  readonly #hasThreadPerController: boolean
+  readonly #supervisor: ControllerSupervisor
+  readonly #lazyStart: LazyStart
+  readonly #elector: Elector
+  /** The identity of the leader, if the leader runs in another kabuki process. */
+  #remoteLeader: string | undefined
+
+  constructor(ctx: Context<unknown>, config: ControllerManagerConfig, selection: Selection, spawn: SpawnController) {
+    const client = new ApiClient(ctx, { apiservers: config.apiservers, fieldManager: 'kube-controller-manager' })
+    const enabled = findEnabledControllers(selection.ok ? selection.selected : [], config.options)
+    this.#ctx = ctx
+    this.#selection = selection
+    this.#enabled = enabled
+    this.#hasThreadPerController = config.controllerThreads === 'each'
+    this.#supervisor = new ControllerSupervisor(ctx, config.keptDown ?? [], {
+      mayRun: definition => this.#mayRun(definition),
+      spawn: (address, definition) => {
+        spawn(address, definition.name, this.#hasThreadPerController ? { thread: address } : undefined)
+        this.#publishStatus()
+        for (const dependency of enabled.dependenciesOf(definition)) this.#startEagerly(dependency)
+      }
+    })
+    this.#lazyStart = new LazyStart(ctx, client, enabled.all.filter(enabled.needsLease), definition => this.#supervisor.start(definition))
+    this.#elector = new Elector(ctx, client, {
+      ...electionDefaults,
+      ...config.election,
+      namespace: 'kube-system',
+      name: 'kube-controller-manager',
+      identity: identityOf(ctx.self, config.startId),
+      started: isFailover => this.#handleStartedLeading(isFailover),
+      stopped: reason => this.#handleStoppedLeading(reason),
+      observed: leader => this.#handleObservedLeader(leader)
+    })
+  }
+
+  /** Joins the election, and starts the controllers that need no Lease. */
+  start(): void {
+    // An unknown name in `--controllers` is fatal, so that the user gets an error instead of waiting for the cluster.
+    if (!this.#selection.ok) return this.#ctx.show({ leader: false, fatal: true, problem: this.#selection.problem })
+    this.#ctx.show({ leader: false })
+    this.#elector.start()
+    for (const definition of this.#enabled.all) if (!this.#enabled.needsLease(definition)) this.#supervisor.start(definition)
+  }
+
+  stop(reason: string): void {
+    this.#supervisor.stop(reason)
+    this.#elector.stop()
+  }
+
+  addresses(): string[] {
+    return this.#enabled.all.map(definition => this.#supervisor.addressOf(definition))
+  }
+
+  startIfLeading(address: string): void {
+    const definition = this.#enabled.all.find(candidate => this.#supervisor.addressOf(candidate) === address)
+    if (definition !== undefined && this.#elector.leading) this.#startEagerly(definition)
+  }
+
+  setHeld(addresses: readonly string[], spared: readonly string[]): void {
+    this.#supervisor.setHeld(addresses, spared)
+    this.#publishStatus()
+  }
+
+  handleDeath(address: string, reason: string): void {
+    const definition = this.#supervisor.recordDeath(address)
+    if (definition === undefined) return
+    // A notice from another thread may be about the previous manager's controller at the same address. Our controller
+    // would then keep running untracked, even without the Lease, so we stop it.
+    if (this.#hasThreadPerController) this.#ctx.stopActor(address, reason)
+    this.#ctx.log('controller ended', { controller: definition.name, reason })
+    this.#publishStatus()
+    if (this.#mayRun(definition)) this.#ctx.run(this.#supervisor.restartAfterBackOff(definition))
+    else this.#campaignIfAllStopped()
+  }
+
+  closeUnusedWatches(): void {
+    this.#lazyStart.settled()
+  }
+
+  delayedStarts(): Delay[] {
+    return this.#lazyStart.delays()
+  }
+
+  #mayRun(definition: ControllerDefinition): boolean {
+    return this.#elector.leading || !this.#enabled.needsLease(definition)
+  }
+
+  /** Starts a controller without waiting for an object that it would reconcile. */
+  #startEagerly(definition: ControllerDefinition): void {
+    this.#lazyStart.started(definition)
+    this.#supervisor.start(definition)
+  }
+
+  #handleStartedLeading(isFailover: boolean): void {
+    this.#ctx.log('started leading')
+    this.#publishStatus()
+    this.#lazyStart.start(isFailover)
+  }
+
+  #handleStoppedLeading(reason: string): void {
+    this.#ctx.log('stopped leading', { reason })
+    this.#lazyStart.stop()
+    this.#supervisor.reset(this.#enabled.needsLease)
+    this.#publishStatus()
+    this.#supervisor.stop('leadership lost', this.#enabled.needsLease)
+    this.#campaignIfAllStopped()
+  }
+
+  #campaignIfAllStopped(): void {
+    if (!this.#supervisor.hasRunning(this.#enabled.needsLease)) this.#elector.start()
+  }
+
+  #handleObservedLeader(leader: string): void {
+    const remoteLeader = isOfOtherMember(leader, this.#ctx.self) ? leader : undefined
+    if (remoteLeader === this.#remoteLeader) return
+    this.#remoteLeader = remoteLeader
+    this.#publishStatus()
+  }
+
+  #publishStatus(): void {
+    const down = this.#supervisor.downAddresses().join(' ')
+    this.#ctx.show({
+      leader: this.#elector.leading,
+      ...(this.#elector.leading && { controllers: this.#supervisor.runningCount }),
+      ...(down !== '' && { down }),
+      ...(this.#remoteLeader && { holder: this.#remoteLeader })
+    })
+  }
+}

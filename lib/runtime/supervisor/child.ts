@@ -1,0 +1,162 @@
+// Tracks one supervised child across its incarnations: whether it is up, when it restarts, and which arguments it gets.
+//
+// A change to a child's settings is sent until the child acknowledges it or dies. If the child dies first, its next
+// incarnation receives the change in its arguments.
+
+import {
+  type AnyActor,
+  afterDeath,
+  ask,
+  type Context,
+  type Deaths,
+  type Flow,
+  noDeaths,
+  type Outcome,
+  type Ref,
+  type RestartPolicy,
+  sleep
+} from '../actor/index.js'
+import type { Boot, Breakable, ChildSpec, ChildStatus, NestedSupervisor, Revisable } from './child-protocols.js'
+
+export type SupervisorContext = Context<unknown, 'restart'>
+
+/** The start time of an on-demand child that has not been requested. */
+const neverMs = Number.POSITIVE_INFINITY
+const childTimeoutMs = 10_000
+const childRetryMs = 20
+
+export class Child {
+  readonly #ctx: SupervisorContext
+  #spec: ChildSpec
+  #state: 'up' | 'down' | 'given up' = 'down'
+  #upSinceMs = 0
+  #startAtMs: number
+  #deaths: Deaths = noDeaths
+  #restarts = 0
+  #lastDeath = ''
+  /** If the child is a `NestedSupervisor`, these are the addresses of its children that it must not start. */
+  #heldNested: readonly string[] = []
+  /** The addresses of nested children that may keep running while they are held. */
+  #sparedNested: readonly string[] = []
+
+  constructor(ctx: SupervisorContext, spec: ChildSpec) {
+    this.#ctx = ctx
+    this.#spec = spec
+    this.#startAtMs = spec.onDemand === true ? neverMs : 0
+  }
+
+  get spec(): ChildSpec {
+    return this.#spec
+  }
+
+  get isUp(): boolean {
+    return this.#state === 'up'
+  }
+
+  /** Whether the child is down and should start at `startAtMs`. */
+  get isAwaitingStart(): boolean {
+    return this.#state === 'down' && this.#startAtMs !== neverMs
+  }
+
+  get startAtMs(): number {
+    return this.#startAtMs
+  }
+
+  status(isHeld: boolean): ChildStatus {
+    const state = isHeld && this.#state === 'down' ? 'held' : this.#state
+    return { address: this.#spec.address, state, restarts: this.#restarts, lastDeath: this.#lastDeath }
+  }
+
+  start(definition: AnyActor, faults: unknown, boot: Boot | undefined): void {
+    this.#state = 'up'
+    this.#upSinceMs = this.#ctx.nowMs
+    const { address, thread } = this.#spec
+    this.#ctx.spawn(address, definition as never, this.#argsWith(faults, boot), { thread })
+  }
+
+  /** Makes an on-demand child due for its first start. Returns false if the child was not waiting for a request. */
+  requestFirstStart(): boolean {
+    if (this.#state !== 'down' || this.#startAtMs !== neverMs) return false
+    this.#startAtMs = this.#ctx.nowMs
+    return true
+  }
+
+  /** Applies the restart policy to a death, and returns whether the child will be restarted. */
+  recordDeath(policy: RestartPolicy, reason: string): boolean {
+    const ctx = this.#ctx
+    const { deaths, verdict } = afterDeath(policy, this.#deaths, this.#upSinceMs, ctx.nowMs, ctx.random())
+    this.#deaths = deaths
+    this.#lastDeath = reason
+    this.#restarts++
+    this.#state = verdict.action === 'restart' ? 'down' : 'given up'
+    if (verdict.action === 'restart') this.#startAtMs = ctx.nowMs + verdict.delayMs
+    else ctx.log('gave up', { address: this.#spec.address, deaths: deaths.atMs.length, withinMs: policy.withinMs })
+    return verdict.action === 'restart'
+  }
+
+  /** Forgets earlier deaths and allows an immediate restart, even if the supervisor had given up on the child. */
+  resetBackOff(): void {
+    if (this.#startAtMs !== neverMs) this.#startAtMs = this.#ctx.nowMs
+    if (this.#state === 'given up') this.#state = 'down'
+    this.#deaths = noDeaths
+  }
+
+  /** Stops a child that was removed from its supervisor. */
+  dispose(): void {
+    if (this.isUp) this.#ctx.stopActor(this.#spec.address, 'no longer wanted')
+    this.#state = 'down' // This ends the flows that are still retrying a message to the child.
+  }
+
+  /** Replaces the child's arguments. A running child that is not `Revisable` is stopped, and restarts with them. */
+  setArgs(args: unknown): void {
+    this.#spec = { ...this.#spec, args }
+    this.#ctx.run(this.#sendArgs())
+  }
+
+  /** Sends the active faults to a `Breakable` child. Each attempt reads them again, so a retry is never stale. */
+  sendFaults(activeFaults: () => unknown): void {
+    const actor = this.#spec.address as Ref<Breakable>
+    this.#ctx.run(this.#retryWhileUp(() => ask(actor, childTimeoutMs, 'setFaults', { faults: activeFaults() })))
+  }
+
+  /** Holds some of this child's own children. */
+  holdNested(addresses: readonly string[], mayKeepRunning: boolean): void {
+    this.#sparedNested = [...this.#sparedNested.filter(address => !addresses.includes(address)), ...(mayKeepRunning ? addresses : [])]
+    this.#setHeldNested([...new Set([...this.#heldNested, ...addresses])])
+  }
+
+  /** Releases some of this child's own children, or all of them if `addresses` is undefined. */
+  releaseNested(addresses: readonly string[] | undefined): void {
+    this.#setHeldNested(addresses === undefined ? [] : this.#heldNested.filter(address => !addresses.includes(address)))
+  }
+
+  #setHeldNested(addresses: readonly string[]): void {
+    this.#heldNested = addresses
+    const actor = this.#spec.address as Ref<NestedSupervisor>
+    const send = () => ask(actor, childTimeoutMs, 'keepDown', { addresses: this.#heldNested, runningOn: this.#sparedNested })
+    this.#ctx.run(this.#retryWhileUp(send))
+  }
+
+  #argsWith(faults: unknown, boot: Boot | undefined): unknown {
+    const { args } = this.#spec
+    const keptDown = this.#heldNested
+    if (keptDown.length === 0 && faults === undefined && boot === undefined) return args
+    return { ...(args as object), ...(keptDown.length > 0 && { keptDown }), ...(faults !== undefined && { faults }), ...(boot && { boot }) }
+  }
+
+  /** Repeats a request until it succeeds or the child dies. Requests can fail while the child is starting or paused. */
+  *#retryWhileUp(send: () => Flow<Outcome<unknown>>): Flow<void> {
+    while (this.isUp && !(yield* send()).ok) yield* sleep('real', childRetryMs)
+  }
+
+  /** Sends the arguments until the child accepts them, the child dies, or newer arguments replace them. */
+  *#sendArgs(): Flow<void> {
+    const { address, args } = this.#spec
+    while (this.isUp && this.#spec.args === args) {
+      const reply = yield* ask(address as Ref<Revisable<object>>, childTimeoutMs, 'revise', args as object)
+      if (reply.ok) return
+      if (reply.error.code === 'unknown message') return this.#ctx.stopActor(address, 'its arguments have changed')
+      yield* sleep('real', childRetryMs)
+    }
+  }
+}
