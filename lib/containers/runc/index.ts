@@ -2,6 +2,9 @@
 
 export { hasKnownRaces, isReservedPath } from './confinement.js'
 export { type ContainerNews, RuncContainer, type RuncContainerArgs } from './container.js'
+export { RuncContainers } from './machine-containers.js'
+export { PendingOperations } from './pending-operations.js'
+export { askRuncPort, relayImagePull } from './port-requests.js'
 export * from './protocol.js'
 export { sigkill, signalNumber } from './signals.js'
 export { execProcessOf, type OciMount, type OciProcess, type SpecInputs, specOf } from './spec.js'

@@ -1,0 +1,169 @@
+// Starts, pauses and removes the stand-in containers of one machine. Each container is a child actor. Its latest report
+// is retained after it exits, until the kubelet removes the container.
+
+import type { ContainerConfig, ContainerReport, Sight, VolumeFiles } from '../../kubernetes/kubelet/index.js'
+import { ask, type Context, type Flow, machineOf, passOn, type Ref, type Refusal, refuse } from '../../runtime/actor/index.js'
+import type { ModuleImage } from '../images/index.js'
+import { reportedConfig } from '../runtime/index.js'
+import { shellPort } from '../shell/index.js'
+import type { ContainerArgs } from './container.js'
+import { prepareHostProgram } from './host-program-setup.js'
+import { type MachineVolumes, volumesOwnedBy } from './machine-volumes.js'
+import { ModuleThreads, needsOwnThread, pauseTimeoutMs } from './module-threads.js'
+import { type Neighbour, neighboursOf } from './neighbours.js'
+import { type ContainerEvents, type ContainerProtocol, type ContainersProtocol, containerAddress, type Told } from './protocol.js'
+
+export interface StandInContainersOptions {
+  /** The images that the user has added. They can change while the cluster runs. */
+  readonly modules?: readonly ModuleImage[]
+  /** The actor that is notified when a container exits. Defaults to `<machine>/kubelet`. */
+  readonly kubelet?: string
+}
+
+type SpawnContainer = (address: string, args: ContainerArgs, options: { readonly thread: string } | undefined) => void
+
+const startTimeoutMs = 25_000
+const containersMax = 2_000
+
+export class StandInContainers {
+  readonly #ctx: Context<ContainersProtocol>
+  readonly #machine: string
+  readonly #volumes: MachineVolumes
+  readonly #threads: ModuleThreads
+  readonly #spawn: SpawnContainer
+  readonly #reportsByAddress = new Map<string, ContainerReport>()
+  /** The addresses of container actors that were asked to stop. Their deaths are not reported as failures. */
+  readonly #stopping = new Set<string>()
+  #options: StandInContainersOptions
+
+  constructor(ctx: Context<ContainersProtocol>, options: StandInContainersOptions, volumes: MachineVolumes, spawn: SpawnContainer) {
+    this.#ctx = ctx
+    this.#machine = machineOf(ctx.self)
+    this.#options = options
+    this.#volumes = volumes
+    this.#threads = new ModuleThreads(ctx)
+    this.#spawn = spawn
+  }
+
+  setOptions(options: StandInContainersOptions): void {
+    this.#options = options
+  }
+
+  list(): ContainerReport[] {
+    return [...this.#reportsByAddress.values()]
+  }
+
+  *start(config: ContainerConfig): Flow<ContainerReport | Refusal> {
+    const reports = this.#reportsByAddress
+    const address = this.#addressOf(config.id)
+    if (reports.has(address)) return refuse('exists', `container ${config.id}`)
+    if (reports.size >= containersMax) return refuse('overloaded', `${containersMax} containers on ${this.#machine}`)
+    reports.set(address, { config: reportedConfig(config), startedAtMs: this.#ctx.clusterMs, notes: [], phase: 'running' })
+
+    const args = yield* this.#prepare(config)
+    if (typeof args === 'string') {
+      reports.delete(address)
+      return refuse('unfit', args)
+    }
+    if (args.hasOwnThread) this.#threads.add(address)
+    this.#spawn(address, args, args.hasOwnThread ? { thread: address } : undefined)
+
+    const started = yield* ask(address, startTimeoutMs, 'started')
+    if (!started.ok) {
+      this.#discard(address, 'did not start')
+      return refuse('failed', started.error.detail)
+    }
+    if (reports.get(address)?.phase === 'running') reports.set(address, started.value)
+    return started.value
+  }
+
+  /** Pauses or resumes a container. Its thread is paused last and resumed first, so that its actor can reply. */
+  *setPaused(id: string, isPaused: boolean): Flow<Refusal | undefined> {
+    const address = this.#addressOf(id)
+    if (!isPaused) this.#threads.resume(address)
+    const report = this.#reportsByAddress.get(address)
+    if (report?.phase !== 'running' || this.#threads.isPaused(address)) return undefined
+    this.#reportsByAddress.set(address, { ...report, isPaused })
+    const reply = yield* ask(address, pauseTimeoutMs, 'setPaused', { isPaused })
+    if (!reply.ok) return passOn(reply.error)
+    return this.#reportsByAddress.get(address)?.isPaused === true ? yield* this.#threads.pause(address) : undefined
+  }
+
+  resumeThread(id: string): void {
+    this.#threads.resume(this.#addressOf(id))
+  }
+
+  remove(id: string): void {
+    const address = this.#addressOf(id)
+    if (!this.#reportsByAddress.has(address)) return
+    this.#discard(address, 'removed')
+    this.#threads.resume(address)
+    this.#volumes.removeUnused(this.#reportsByAddress.values())
+  }
+
+  /** Lists the processes of other containers that a container can see. */
+  visibleProcesses(config: ContainerReport['config'], visibility: Sight): readonly Neighbour[] {
+    return neighboursOf(this.list(), config, visibility)
+  }
+
+  /** Sends a signal to the container whose process has this pid, if it is among `candidates`. Returns the matches. */
+  signalProcess(candidates: readonly Neighbour[], { pid, signal }: Told): readonly Neighbour[] {
+    const targets = candidates.filter(candidate => candidate.pid === pid && candidate.id !== '')
+    for (const { id } of targets) this.#ctx.tell(this.#addressOf(id), 'stop', { signal })
+    return targets
+  }
+
+  /** Sends each running container the changed volumes that its pod owns. */
+  notifyVolumesChanged(volumes: readonly VolumeFiles[]): void {
+    for (const [address, { config, phase }] of this.#reportsByAddress) {
+      const owned = volumesOwnedBy(config.pod.uid, volumes)
+      if (phase !== 'exited' && owned.length > 0) this.#ctx.tell(address as Ref<ContainerProtocol>, 'refresh', owned)
+    }
+  }
+
+  handleExit(report: ContainerReport): void {
+    const address = this.#addressOf(report.config.id)
+    if (this.#reportsByAddress.has(address)) this.#reportsByAddress.set(address, report)
+    this.#threads.resume(address)
+  }
+
+  handleActorDeath(address: string, reason: string): void {
+    this.#threads.delete(address)
+    const report = this.#reportsByAddress.get(address)
+    if (this.#stopping.delete(address) || report === undefined || report.phase === 'exited') return
+    // The container's actor or thread crashed, so the container cannot report its own exit to the kubelet.
+    const exit = { atMs: this.#ctx.clusterMs, exitCode: 137, reason: reason === 'memory' ? 'OOMKilled' : 'Error', message: reason }
+    const exited: ContainerReport = { ...report, phase: 'exited', exit }
+    this.#reportsByAddress.set(address, exited)
+    this.#ctx.tell(this.#kubelet, 'containerExited', exited)
+  }
+
+  /** Prepares a container's volumes. Returns the arguments for its actor, or an error message if it cannot start. */
+  *#prepare(config: ContainerConfig): Flow<ContainerArgs | string> {
+    const modules = this.#options.modules ?? []
+    const hasOwnThread = needsOwnThread(config.image, modules)
+    const args = { config, modules, containers: this.#ctx.self, kubelet: this.#kubelet, hasOwnThread }
+    this.#volumes.track(config)
+    if (hasOwnThread) yield* this.#volumes.createOnDisk(config)
+    else {
+      const error = yield* this.#volumes.prepareSubPaths(config)
+      if (error !== undefined) return error
+    }
+    const program = yield* prepareHostProgram(this.#ctx.port(shellPort), config, modules)
+    return typeof program === 'string' ? program : { ...args, program }
+  }
+
+  #discard(address: string, reason: string): void {
+    this.#reportsByAddress.delete(address)
+    this.#stopping.add(address)
+    this.#ctx.stopActor(address, reason)
+  }
+
+  #addressOf(id: string): Ref<ContainerProtocol> {
+    return containerAddress(this.#machine, id)
+  }
+
+  get #kubelet(): Ref<ContainerEvents> {
+    return (this.#options.kubelet ?? `${this.#machine}/kubelet`) as Ref<ContainerEvents>
+  }
+}
