@@ -1,4 +1,7 @@
-// container: one run of one stand-in container (`StandInContainer`). It takes the messages of its kubelet and of its ports.
+// The container actor is one run of one stand-in container. The `containers` actor spawns it. It handles the kubelet's
+// requests, and events from the ports that provide its network, shell, module or host program.
+//
+// The logic is in lib/containers/stand-in/container.ts.
 
 import { type ModuleOwner, modulePort } from '../lib/containers/module/index.js'
 import { type ProgramOwner, programPort } from '../lib/containers/program/index.js'
@@ -22,16 +25,19 @@ import { type Actor, ask, type Flow, open, passOn, type Refusal, refuse } from '
 
 type Protocol = ContainerProtocol & HttpOwner & GrpcOwner & SocketsOwner & SocketsHearer & ShellOwner & ModuleOwner & ProgramOwner
 
-const ignored = (): void => undefined // Health checks are calls of one message.
-const answerGraceMs = 1_000
-const talkTimeoutMs = 20_000
-const neighboursTimeoutMs = 2_000 // Below what the shell waits for an answer.
+/** A stand-in's only gRPC calls are unary health checks, so it does not need the events of streaming calls. */
+const ignoreStreamEvent = (): void => undefined
+const replyGraceMs = 1_000
+const sessionTimeoutMs = 20_000
+/** This must be shorter than the time for which the shell waits for this actor's reply. */
+const processListTimeoutMs = 2_000
 
 export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
   name: 'container',
   ports: [httpPort, grpcPort, socketsPort, shellPort, modulePort, programPort, cryptoPort, podDiskPort],
   init: (ctx, args) => new StandInContainer(ctx, args),
   on: {
+    // Requests from the kubelet and the container runtime.
     started: (ctx, state) => state.started(() => ctx.defer()),
     stop: (_ctx, state, { signal }) => state.stop(signal),
     crash: (_ctx, state, { exitCode }) => state.crash(exitCode),
@@ -39,19 +45,19 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
     *exec(_ctx, state, command) {
       if (!state.isRunning) return notRunning(state)
       const host = state.hostProgram?.commands
-      const outcome = yield* host === undefined ? state.shell.exec(command) : ask(host, command.timeoutMs + answerGraceMs, 'exec', command)
+      const outcome = yield* host === undefined ? state.shell.exec(command) : ask(host, command.timeoutMs + replyGraceMs, 'exec', command)
       return outcome.ok ? outcome.value : passOn(outcome.error)
     },
-    *converse(ctx, state, talk) {
+    *converse(ctx, state, session) {
       if (!state.isRunning) return notRunning(state)
-      if (talk.argv === undefined && !state.shell.mainRuns) {
+      if (session.argv === undefined && !state.shell.mainRuns) {
         const sink = ctx.stream()
-        yield* attachToLog(ctx.self, talk)
+        yield* attachToLog(ctx.self, session)
         sink.push({ code: 0 })
         return
       }
       const host = state.hostProgram?.commands
-      const opened = yield* host === undefined ? state.shell.converse(talk) : open(host, talkTimeoutMs, 'converse', talk)
+      const opened = yield* host === undefined ? state.shell.converse(session) : open(host, sessionTimeoutMs, 'converse', session)
       if (!opened.ok) return passOn(opened.error)
       const sink = ctx.stream()
       try {
@@ -69,17 +75,21 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
       return sink
     },
     work: (_ctx, state) => state.work(),
+
+    // Network traffic to the container.
     httpRequest: (_ctx, state, request) => state.http(request),
     httpClosed: () => undefined,
     httpStalled: (ctx, _state, { id }) => ctx.tell(ctx.port(httpPort), 'abort', { ids: [id] }),
     connection: (_ctx, { ports }, { transport, listener }) => ({ endpoints: ports.behind(transport, listener) }),
-    heard: (ctx, state, piece) => state.heard(piece, () => ctx.defer()),
+    heard: (ctx, state, chunk) => state.heard(chunk, () => ctx.defer()),
     grpcCall: (_ctx, state, call) => state.grpc(call),
-    grpcMessage: ignored,
-    grpcHalfClosed: ignored,
-    grpcClosed: ignored,
-    grpcStalled: ignored,
-    grpcDrained: ignored,
+    grpcMessage: ignoreStreamEvent,
+    grpcHalfClosed: ignoreStreamEvent,
+    grpcClosed: ignoreStreamEvent,
+    grpcStalled: ignoreStreamEvent,
+    grpcDrained: ignoreStreamEvent,
+
+    // Messages from the shell, host program or module that the container runs.
     shellOutput(_ctx, state, { id, stream, bytes }) {
       if (id === mainRun) state.write(stream, bytes)
     },
@@ -87,12 +97,12 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
     shellProgram: (_ctx, { programs }, call) => programs.call(call),
     shellProgramStopped: (_ctx, { programs }, call) => programs.stop(call),
     shellProgramSignal: (_ctx, state, { signal }) => state.stop(signal),
-    *shellResolve(_ctx, { client }, question) {
-      return (yield* client.resolver.lookup(question)) ?? refuse('timeout', 'no name server responds')
+    *shellResolve(_ctx, { client }, query) {
+      return (yield* client.resolver.lookup(query)) ?? refuse('timeout', 'no name server responds')
     },
-    shellNeighbours: (_ctx, { args }) => neighbours(args),
+    shellNeighbours: (_ctx, { args }) => queryVisibleProcesses(args),
     *shellNeighbourSignal(_ctx, { args }, { pid, signal }) {
-      return (yield* neighbours(args, { pid, signal })).length > 0
+      return (yield* queryVisibleProcesses(args, { pid, signal })).length > 0
     },
     programOutput: (_ctx, state, { stream, bytes }) => state.write(stream, bytes),
     programExit: (_ctx, state, { code, lastWords, ...signal }) => state.finish({ exitCode: code, ...signal }, lastWords),
@@ -108,8 +118,12 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
 
 const notRunning = ({ args }: StandInContainer): Refusal => refuse('not running', `container ${args.config.name} is not running`)
 
-function* neighbours({ config, containers }: ContainerArgs, told?: Told): Flow<readonly Neighbour[]> {
+/**
+ * Asks the runtime which processes of other containers this container can see. With `signal`, the runtime signals the
+ * process with that pid, and returns only that process.
+ */
+function* queryVisibleProcesses({ config, containers }: ContainerArgs, signal?: Told): Flow<readonly Neighbour[]> {
   const { sight } = config
-  const found = sight && (yield* ask(containers, neighboursTimeoutMs, 'neighbours', { config, sight, ...(told && { told }) }))
-  return found?.ok ? found.value : []
+  const reply = sight && (yield* ask(containers, processListTimeoutMs, 'neighbours', { config, sight, ...(signal && { told: signal }) }))
+  return reply?.ok ? reply.value : []
 }

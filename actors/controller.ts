@@ -1,4 +1,7 @@
-// controller: runs one controller of lib/kubernetes/controllers. All of them are this actor; its arguments say which.
+// The controller actor runs one built-in controller, which its arguments name. The controller manager spawns one such
+// actor per controller. It watches and writes objects through the API servers.
+//
+// The controllers are in lib/kubernetes/controllers, and their shared handlers are in scope-handlers.ts there.
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
 import type { ApiRef } from '../lib/kubernetes/client/index.js'
@@ -20,7 +23,10 @@ export interface ControllerArgs {
   readonly name: string
   readonly apiservers: readonly ApiRef[]
   readonly options?: Partial<ControllerOptions>
-  /** It does not outlive its manager, not even one whose thread was killed and could not stop it. */
+  /**
+   * The address of the controller manager. The controller monitors the manager and stops when it dies, because a
+   * manager whose thread is killed cannot stop its controllers.
+   */
   readonly manager?: string
 }
 
@@ -30,7 +36,7 @@ export const controller: Actor<ControllerProtocol, ControllerArgs, ScopeState, C
   init(ctx, { name, apiservers, options, manager }) {
     const definition = controllerNamed(name)
     assert(definition !== undefined, 'no such controller', { name })
-    const scope = new ControllerScope(ctx, apiservers, { ...controllerDefaults, ...options }, later => ctx.answer(later, undefined))
+    const scope = new ControllerScope(ctx, apiservers, { ...controllerDefaults, ...options }, reply => ctx.answer(reply, undefined))
     definition.start(scope)
     if (manager !== undefined) ctx.monitor(manager)
     return scopeStateOf(scope)

@@ -1,14 +1,16 @@
-// Dashboard: the page of a running cluster, for browsers on this machine. It is started when the first of them comes: the fabric holds its address,
-// and passes connections on.
+// The dashboard actor serves the web UI of a running cluster to browsers on this machine. The fabric listens at the
+// dashboard's address, starts this actor when the first browser connects, and forwards connections to it.
 //
-// It works while the apiserver, or any member of the store, is down. What it promises stands with lib/page/live.
+// The actor reads the store and the trace directly, so it keeps working while the API server or any one store member is
+// down. It sends the user's actions to the API servers and the control socket. The logic and its guarantees are in
+// lib/page/live.
 
 import { controlPort } from '../lib/io/control/index.js'
 import { type HttpOwner, httpPort } from '../lib/io/http/index.js'
 import { resourcesPort } from '../lib/io/resources/index.js'
 import type { SocketAddress } from '../lib/io/sockets/index.js'
 import { tracePort } from '../lib/io/trace/index.js'
-import { StoreClient } from '../lib/kubernetes/apiserver/index.js'
+import { discoverStores, StoreClient } from '../lib/kubernetes/apiserver/index.js'
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
 import { type ApiPlace, bodyBytesMax, PageServer, Witness } from '../lib/page/live/index.js'
 import { type Actor, ask, type Context, type Flow, type Later, type Ref, sleep } from '../lib/runtime/actor/index.js'
@@ -18,89 +20,85 @@ import type { ApiserverRef } from './apiserver.js'
 import type { SupervisorProtocol } from './supervisor.js'
 
 export interface DashboardProtocol extends HttpOwner {
-  /** Where it listens. */
+  /** Returns the address of the HTTP server, as soon as the server is listening. */
   place(): SocketAddress
-  /** Whoever comes with that word is led to the page, once. */
+  /** Registers a single-use ticket. A browser that presents the ticket is redirected to the dashboard. */
   expect(visitor: { readonly ticket: string }): void
+  /** Reports an action that was performed on the cluster, so that the dashboard can display it. */
   done(action: ActionRecord): void
 }
 
 export interface DashboardArgs {
-  /** The first part of the path of whoever may see it. */
+  /** The secret that authorizes a browser. It is the first segment of the URL path. */
   readonly token: string
   readonly title: string
   readonly controlSocket: string
   readonly stores: readonly StoreRef[]
-  /** Knows which stores there are by now, where members come and go. */
+  /** The supervisor to ask for the current store members, if members can be added and removed. */
   readonly supervisor?: string
   readonly apiservers: readonly ApiRef[]
-  /** The API over HTTPS, for logs and terminals. */
+  /** The API server's HTTPS endpoint, which is used for container logs and terminals. */
   readonly api?: ApiPlace
 }
 
-interface State {
-  readonly witness: Witness
+interface DashboardState {
+  readonly recorder: Witness
   readonly server: PageServer
-  place: SocketAddress | undefined
-  readonly waiting: Later<SocketAddress>[]
+  listenAddress: SocketAddress | undefined
+  /** The `place` requests that arrived before the server was listening. */
+  readonly pendingReplies: Later<SocketAddress>[]
 }
 
-const findTimeoutMs = 2_000
 const listenTimeoutMs = 5_000
 const controlTimeoutMs = 5_000
-const waitMs = 50
+const pollIntervalMs = 50
 const address = '127.0.0.1'
 
-export const dashboard: Actor<DashboardProtocol, DashboardArgs, State, 'look'> = {
+export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 'look'> = {
   name: 'dashboard',
   guarded: true,
   ports: [httpPort, resourcesPort, tracePort, controlPort],
   init(ctx, args) {
     const { stores, supervisor, apiservers } = args
-    const find = supervisor === undefined ? undefined : () => storesPlaced(supervisor as Ref<SupervisorProtocol>)
-    const witness = new Witness(ctx, new StoreClient(stores, ctx, find), apiservers as readonly ApiserverRef[])
-    const server = new PageServer(ctx, args, witness, new ApiClient(ctx, { apiservers, fieldManager: 'kabuki-page' }))
-    const state: State = { witness, server, place: undefined, waiting: [] }
-    witness.look()
+    const findStores = supervisor === undefined ? undefined : () => discoverStores(supervisor as Ref<SupervisorProtocol>)
+    const recorder = new Witness(ctx, new StoreClient(stores, ctx, findStores), apiservers as readonly ApiserverRef[])
+    const server = new PageServer(ctx, args, recorder, new ApiClient(ctx, { apiservers, fieldManager: 'kabuki-page' }))
+    const state: DashboardState = { recorder, server, listenAddress: undefined, pendingReplies: [] }
+    recorder.look()
     ctx.run(listen(ctx, state))
-    ctx.run(learnActions(ctx, state, args.controlSocket))
+    ctx.run(loadEarlierActions(ctx, state, args.controlSocket))
     return state
   },
   on: {
     place(ctx, state) {
-      if (state.place !== undefined) return state.place
-      const later = ctx.defer()
-      state.waiting.push(later)
-      return later
+      if (state.listenAddress !== undefined) return state.listenAddress
+      const reply = ctx.defer()
+      state.pendingReplies.push(reply)
+      return reply
     },
     expect: (_ctx, { server }, { ticket }) => server.expect(ticket),
-    done: (_ctx, { witness }, action) => witness.tell([action]),
+    done: (_ctx, { recorder }, action) => recorder.tell([action]),
     httpRequest: (_ctx, { server }, request) => server.request(request),
     httpClosed: (_ctx, { server }, { id }) => server.gone(id),
-    httpStalled: () => undefined // Every piece waits until it is taken.
+    httpStalled: () => undefined // The server already waits for each chunk to be consumed before it sends more.
   },
   timers: {
-    look: (_ctx, { witness }) => witness.look()
+    look: (_ctx, { recorder }) => recorder.look()
   }
 }
 
-function* listen(ctx: Context<DashboardProtocol, 'look'>, state: State): Flow<void> {
-  const listened = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', { address, port: 0, bodyBytesMax, upgrades: true })
-  if (!listened.ok) return ctx.stop(`cannot listen: ${listened.error.code} ${listened.error.detail}`)
-  state.place = { address, port: listened.value.port }
-  for (const later of state.waiting.splice(0)) ctx.answer(later, state.place)
+function* listen(ctx: Context<DashboardProtocol, 'look'>, state: DashboardState): Flow<void> {
+  const listener = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', { address, port: 0, bodyBytesMax, upgrades: true })
+  if (!listener.ok) return ctx.stop(`cannot listen: ${listener.error.code} ${listener.error.detail}`)
+  state.listenAddress = { address, port: listener.value.port }
+  for (const reply of state.pendingReplies.splice(0)) ctx.answer(reply, state.listenAddress)
   ctx.show({ ready: true, pages: 0 })
 }
 
-/** What was done before it ran. */
-function* learnActions(ctx: Context<DashboardProtocol, 'look'>, { witness }: State, socket: string): Flow<void> {
-  while (!witness.hasLooked) yield* sleep('real', waitMs)
+/** Fetches the actions that were performed on the cluster before this actor started. */
+function* loadEarlierActions(ctx: Context<DashboardProtocol, 'look'>, { recorder }: DashboardState, socket: string): Flow<void> {
+  while (!recorder.hasLooked) yield* sleep('real', pollIntervalMs)
   const call = { socket, method: 'deeds', params: {}, timeoutMs: controlTimeoutMs }
-  const answer = yield* ask(ctx.port(controlPort), controlTimeoutMs, 'request', call)
-  if (answer.ok) witness.tell(answer.value as readonly ActionRecord[])
-}
-
-function* storesPlaced(supervisor: Ref<SupervisorProtocol>): Flow<readonly StoreRef[]> {
-  const answer = yield* ask(supervisor, findTimeoutMs, 'placed', { actor: 'store' })
-  return answer.ok ? answer.value.map(store => store as string as StoreRef) : []
+  const reply = yield* ask(ctx.port(controlPort), controlTimeoutMs, 'request', call)
+  if (reply.ok) recorder.tell(reply.value as readonly ActionRecord[])
 }

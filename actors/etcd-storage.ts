@@ -1,7 +1,9 @@
-// Etcd storage: a real etcd as the apiserver's storage. It speaks StorageProtocol, and keeps nothing of its own.
+// The etcd-storage actor lets an API server use a real etcd as its store. It translates `StorageProtocol` requests into
+// gRPC calls, and has no persistent state. Each API server has its own instance. The logic is in
+// lib/store/etcd-storage.
 //
-// Guarantee: what lib/store/storage promises, as far as etcd does: writes and reads are linearizable (but for reads that say serializable), and a
-// write that may have happened is told so. Any number of apiservers have one each.
+// It provides the guarantees of lib/store/storage as far as etcd does. Writes and reads are linearizable, except for
+// reads that ask to be serializable. A failed write that may have been applied is reported as an indefinite failure.
 
 import { grpcClientPort } from '../lib/io/grpc-client/index.js'
 import { resourcesPort } from '../lib/io/resources/index.js'
@@ -22,75 +24,77 @@ import {
 } from '../lib/store/etcd-storage/index.js'
 import type { StorageProtocol } from '../lib/store/storage/index.js'
 
-interface Ready {
+interface EtcdClient {
   readonly connection: EtcdConnection
   readonly watches: EtcdWatches
 }
-interface State {
+
+interface EtcdStorageState {
   readonly prefix: KeyPrefix
   readonly translation: Translation
-  ready: Ready | undefined // Undefined until it can read etcd's messages.
+  /** This is undefined until etcd's protobuf descriptor has been loaded and the connection has started. */
+  client: EtcdClient | undefined
 }
 
 const resourceTimeoutMs = 10_000
-/** As upstream's --etcd-compaction-interval. */
+/** This matches the default of kube-apiserver's `--etcd-compaction-interval`. */
 const compactEveryMsDefault = 5 * 60_000
-const starting = (): Refusal => refuse('unavailable', 'etcd storage is starting')
+const rejectWhileStarting = (): Refusal => refuse('unavailable', 'etcd storage is starting')
 
-export const etcdStorage: Actor<StorageProtocol, EtcdStorageArgs, State> = {
+export const etcdStorage: Actor<StorageProtocol, EtcdStorageArgs, EtcdStorageState> = {
   name: 'etcd-storage',
   guarded: true,
   mailboxMax: 65_536,
   ports: [grpcClientPort, resourcesPort],
   init(ctx, args) {
     const prefix = new KeyPrefix(args.prefix)
-    const state: State = { prefix, translation: new Translation(prefix), ready: undefined }
+    const state: EtcdStorageState = { prefix, translation: new Translation(prefix), client: undefined }
     ctx.show({ ready: false, problem: 'starting' })
     ctx.run(start(ctx, state, args))
     return state
   },
   on: {
-    *range(ctx, { ready, translation }, query) {
+    *range(ctx, { client, translation }, query) {
       const request = translation.rangeRequest(query)
       if (request instanceof Refusal) return request
-      if (ready === undefined) return starting()
-      const answer = yield* ready.connection.call<EtcdRangeResponse>(etcdMethods.range, request, ctx.leftMs, true)
-      return answer instanceof Refusal ? answer : translation.rangeAnswer(answer, query.packed)
+      if (client === undefined) return rejectWhileStarting()
+      const response = yield* client.connection.call<EtcdRangeResponse>(etcdMethods.range, request, ctx.leftMs, true)
+      return response instanceof Refusal ? response : translation.rangeAnswer(response, query.packed)
     },
-    *revision(ctx, { ready, prefix }) {
-      if (ready === undefined) return starting()
+    *revision(ctx, { client, prefix }) {
+      if (client === undefined) return rejectWhileStarting()
       const request = { key: prefix.healthKey, keysOnly: true }
-      const answer = yield* ready.connection.call<EtcdRangeResponse>(etcdMethods.range, request, ctx.leftMs, true)
-      if (answer instanceof Refusal) return answer
-      const { revision } = answer.header as EtcdHeader
-      ready.watches.reached(revision)
+      const response = yield* client.connection.call<EtcdRangeResponse>(etcdMethods.range, request, ctx.leftMs, true)
+      if (response instanceof Refusal) return response
+      const { revision } = response.header as EtcdHeader
+      client.watches.reached(revision)
       return { revision }
     },
-    *txn(ctx, { ready, translation }, txn) {
+    *txn(ctx, { client, translation }, txn) {
       const request = translation.txnRequest(txn)
       if (request instanceof Refusal) return request
-      if (ready === undefined) return starting()
-      const answer = yield* ready.connection.call<EtcdTxnResponse>(etcdMethods.txn, request, ctx.leftMs, false)
-      return answer instanceof Refusal ? answer : translation.txnAnswer(answer)
+      if (client === undefined) return rejectWhileStarting()
+      const response = yield* client.connection.call<EtcdTxnResponse>(etcdMethods.txn, request, ctx.leftMs, false)
+      return response instanceof Refusal ? response : translation.txnAnswer(response)
     },
-    *compact(ctx, { ready }, { revision }) {
-      if (ready === undefined) return starting()
-      const answer = yield* ready.connection.call<{ header?: EtcdHeader }>(etcdMethods.compact, { revision }, ctx.leftMs, false)
-      return answer instanceof Refusal ? answer : { revision: answer.header?.revision ?? 0 }
+    *compact(ctx, { client }, { revision }) {
+      if (client === undefined) return rejectWhileStarting()
+      const response = yield* client.connection.call<{ header?: EtcdHeader }>(etcdMethods.compact, { revision }, ctx.leftMs, false)
+      return response instanceof Refusal ? response : { revision: response.header?.revision ?? 0 }
     },
-    *watch(ctx, { ready }, watch) {
-      return ready === undefined ? starting() : yield* ready.watches.serve(ctx, watch)
+    *watch(ctx, { client }, watch) {
+      return client === undefined ? rejectWhileStarting() : yield* client.watches.serve(ctx, watch)
     }
   }
 }
 
-function* start(ctx: EtcdContext, state: State, args: EtcdStorageArgs): Flow<void> {
+function* start(ctx: EtcdContext, state: EtcdStorageState, args: EtcdStorageArgs): Flow<void> {
   const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: 'etcd.json' })
   if (!file.ok) return ctx.stop(`no description of etcd's messages: ${file.error.detail}`)
   const descriptor = descriptorOf(file.value)
   const connection = new EtcdConnection(ctx, args, descriptor)
   if (!(yield* connection.start())) return
-  state.ready = { connection, watches: new EtcdWatches(ctx, connection, state.translation, descriptor.methods) }
+  state.client = { connection, watches: new EtcdWatches(ctx, connection, state.translation, descriptor.methods) }
   const everyMs = args.compactEveryMs ?? compactEveryMsDefault
   if (everyMs > 0) ctx.run(compactionLoop(ctx, connection, everyMs))
 }

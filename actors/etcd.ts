@@ -1,7 +1,8 @@
-// Etcd: etcd's v3 API over gRPC for one member of the store. As etcd's own server it talks to its member and to no other.
+// The etcd actor serves etcd's v3 API over gRPC. Like an etcd server, it talks only to the store member on its machine.
 //
-// It is a gateway: the member may die and come back, calls wait for it as long as etcd's would; and it may die itself, nothing is lost
-// but open streams. What it promises stands with lib/store/etcd/gateway.ts.
+// The actor is a gateway without persistent state. If the member restarts, calls wait for it as long as they would in
+// etcd. If this actor dies, only the open streams are lost. The logic and its guarantees are in
+// lib/store/etcd/gateway.ts.
 
 import { grpcPort } from '../lib/io/grpc/index.js'
 import { resourcesPort } from '../lib/io/resources/index.js'
@@ -22,34 +23,35 @@ export interface EtcdArgs {
   readonly cluster: string
   readonly listen: {
     readonly address: string
-    /** The one on machine `control-N` listens N ports further. */
+    /** The gateway on machine `control-N` listens on `firstPort + N`. */
     readonly firstPort: number
-    /** Absent: plain text. */
+    /** If this is absent, connections are not encrypted. */
     readonly tls?: { readonly certPem: string; readonly keyPem: string; readonly clientCaPem: string }
   }
 }
 
 const listenTimeoutMs = 5_000
 const resourceTimeoutMs = 10_000
-const listenRetryMs = 50 // The last life's socket may be a moment behind.
+const listenRetryMs = 50 // The previous incarnation's socket may not be closed yet.
 const listenTriesMax = 100
-const standingTimeoutMs = 2_000
-const standingRetryMs = 50
-const standingIdleMs = 5_000
+const statusTimeoutMs = 2_000
+const statusRetryMs = 50
+const statusIdleMs = 5_000
 
 type EtcdContext = Gateway['ctx']
 
-interface State {
-  gateway: Gateway | undefined // Until it knows the messages.
+interface EtcdState {
+  /** This is undefined until etcd's protobuf descriptor has been loaded. */
+  gateway: Gateway | undefined
 }
 
-export const etcd: Actor<EtcdProtocol, EtcdArgs, State, EtcdTimer> = {
+export const etcd: Actor<EtcdProtocol, EtcdArgs, EtcdState, EtcdTimer> = {
   name: 'etcd',
   guarded: true,
   mailboxMax: 65_536,
   ports: [grpcPort, resourcesPort],
   init(ctx, args) {
-    const state: State = { gateway: undefined }
+    const state: EtcdState = { gateway: undefined }
     ctx.show({ ready: false })
     ctx.run(start(ctx, state, args))
     return state
@@ -67,7 +69,7 @@ export const etcd: Actor<EtcdProtocol, EtcdArgs, State, EtcdTimer> = {
   }
 }
 
-function* start(ctx: EtcdContext, state: State, args: EtcdArgs): Flow<void> {
+function* start(ctx: EtcdContext, state: EtcdState, args: EtcdArgs): Flow<void> {
   const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: 'etcd.json' })
   if (!file.ok) return ctx.stop(`no description of etcd's messages: ${file.error.detail}`)
   const descriptor = descriptorOf(file.value)
@@ -79,7 +81,7 @@ function* start(ctx: EtcdContext, state: State, args: EtcdArgs): Flow<void> {
     clientUrlsOf: address => [`${scheme}://${args.listen.address}:${portOf(address, args)}`]
   })
   state.gateway = gateway
-  ctx.run(followStanding(ctx, gateway))
+  ctx.run(watchMemberStatus(ctx, gateway))
   const port = yield* listen(ctx, args, descriptor)
   if (port === undefined) return
   ctx.show({ ready: true, endpoint: `${scheme}://${args.listen.address}:${port}` })
@@ -93,13 +95,13 @@ function* listen(ctx: EtcdContext, args: EtcdArgs, descriptor: Descriptor): Flow
   const methods = Object.fromEntries(Object.entries(descriptor.methods).map(([path, { requestStream }]) => [path, { requestStream }]))
   const options = { address, port, methods, messageBytesMax: requestBytesMax + requestOverheadBytes, ...(tls === undefined ? {} : { tls }) }
   for (let tries = 1; ; tries++) {
-    const listened = yield* ask(ctx.port(grpcPort), listenTimeoutMs, 'listen', options)
-    if (listened.ok) {
-      ctx.log('listening', { address, port: listened.value.port })
-      return listened.value.port
+    const reply = yield* ask(ctx.port(grpcPort), listenTimeoutMs, 'listen', options)
+    if (reply.ok) {
+      ctx.log('listening', { address, port: reply.value.port })
+      return reply.value.port
     }
-    if (listened.error.code !== 'EADDRINUSE' || tries === listenTriesMax) {
-      const problem = `cannot listen on ${address}:${port}: ${listened.error.code} ${listened.error.detail}`
+    if (reply.error.code !== 'EADDRINUSE' || tries === listenTriesMax) {
+      const problem = `cannot listen on ${address}:${port}: ${reply.error.code} ${reply.error.detail}`
       ctx.show({ ready: false, fatal: true, problem: `${ctx.self} ${problem}. Free that port, or choose another with --etcd-port` })
       ctx.stop(problem)
       return undefined
@@ -108,26 +110,29 @@ function* listen(ctx: EtcdContext, args: EtcdArgs, descriptor: Descriptor): Flow
   }
 }
 
-/** Term and leader, for the headers of answers; while the member is away, what it said last, and no leader. */
-function* followStanding(ctx: EtcdContext, gateway: Gateway): Flow<void> {
+/**
+ * Tracks the member's term and leader, which the gateway needs for its responses. While the member is unreachable, the
+ * gateway reports the last known term and no leader.
+ */
+function* watchMemberStatus(ctx: EtcdContext, gateway: Gateway): Flow<void> {
   for (;;) {
-    const opened = yield* open(gateway.store, standingTimeoutMs, 'standing', undefined)
+    const opened = yield* open(gateway.store, statusTimeoutMs, 'standing', undefined)
     while (opened.ok) {
-      const batch = yield* opened.value.next(standingIdleMs)
+      const batch = yield* opened.value.next(statusIdleMs)
       if (batch.kind === 'idle') continue
-      const standing = batch.kind === 'items' ? batch.items.at(-1) : undefined
-      if (standing === undefined) break
+      const status = batch.kind === 'items' ? batch.items.at(-1) : undefined
+      if (status === undefined) break
       gateway.isAway = false
-      gateway.isLearner = standing.isLearner
-      stand(ctx, gateway, standing.term, standing.leader)
+      gateway.isLearner = status.isLearner
+      updateLeader(ctx, gateway, status.term, status.leader)
     }
     gateway.isAway = true
-    stand(ctx, gateway, gateway.term, null)
-    yield* sleep('real', standingRetryMs)
+    updateLeader(ctx, gateway, gateway.term, null)
+    yield* sleep('real', statusRetryMs)
   }
 }
 
-function stand(ctx: EtcdContext, gateway: Gateway, term: number, leader: string | null): void {
+function updateLeader(ctx: EtcdContext, gateway: Gateway, term: number, leader: string | null): void {
   if (leader !== null) ctx.cancel('leader')
   else if (gateway.leader !== null) ctx.timer('leader', 'real', leaderlessMs)
   gateway.term = term

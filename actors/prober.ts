@@ -1,6 +1,8 @@
-// prober: makes the calls of probes, as a client pod on a given node would. It runs only while probes are in use.
+// The prober actor checks a user's application during faults. It calls a Service as a client pod on a given node would,
+// or asks a kubelet to run a command in a pod. It runs only while probes are in use.
 //
-// Calls go through DNS and the node's own rules. The informers only supply the port, the pod of a command, and explanations.
+// Calls go through DNS and the node's own routing rules. The informers are used only to find the Service's port, to
+// choose the pod for a command, and to explain results. The logic is in lib/proof/probe.
 
 import { clientSocketsPort } from '../lib/containers/pod-network/index.js'
 import { socketsPort } from '../lib/io/sockets/index.js'
@@ -26,7 +28,7 @@ import { type Actor, ask, type Context, type Flow, type Later, type Ref, refuse,
 import type { KubeletProtocol } from './kubelet.js'
 
 export interface ProberProtocol {
-  /** Returns whether calls can be made. With real pods, it first connects a client at that address to its node. */
+  /** Returns whether the prober is ready. With real pods, it first attaches a client at `address` to its node. */
   prepare(client: { readonly address?: string }): boolean
   callService(call: { readonly probe: Probe; readonly address: string }): ProbeAnswer
   /** `withoutKubelet` names the nodes whose kubelet is down or paused. */
@@ -47,7 +49,7 @@ interface ProberState {
   readonly policies: Informer<NetworkPolicy>
 }
 
-const attachMs = 20_000
+const attachTimeoutMs = 20_000
 
 export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
   name: 'prober',
@@ -66,7 +68,7 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
   on: {
     *prepare(ctx, { args, ...informers }, { address }) {
       if (args.hasRealPods && address !== undefined) {
-        const attached = yield* ask(ctx.port(clientSocketsPort), attachMs, 'attach', { address })
+        const attached = yield* ask(ctx.port(clientSocketsPort), attachTimeoutMs, 'attach', { address })
         if (!attached.ok) return refuse('no client', attached.error.detail)
       }
       return Object.values(informers).every(({ synced }) => synced)
@@ -74,9 +76,9 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
     callService(ctx, { args, services, slices, pods, policies }, { probe, address }) {
       const key = `${probe.namespace}/${probe.name}`
       const view: ServiceView = { service: services.store.get(key), slices: slices.store.byIndex('service', key) }
-      const found = portOf(probe, view)
+      const servicePort = portOf(probe, view)
       // A node with stale rules may still serve a Service that was deleted.
-      const port = view.service === undefined ? (probe.port ?? found) : found
+      const port = view.service === undefined ? (probe.port ?? servicePort) : servicePort
       if (typeof port === 'string') return failure(port)
       const backends = backendsOf(view.service ? [view.service] : [], [...pods.store.values()], args.hasRealPods, port)
       const warnings = policyWarnings([...policies.store.values()].some(({ metadata }) => metadata.namespace === probe.namespace))
@@ -86,12 +88,12 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
         awaited = 'answer'
       }
       const call = callService({ sockets, address, nameServer: args.nameServer, random: ctx.random, onResolved }, probe, port, view)
-      return timed(ctx, probe, call, { port, backends, warnings }, () => awaited)
+      return replyWithinTimeout(ctx, probe, call, { port, backends, warnings }, () => awaited)
     },
     runCommand(ctx, { args, services, pods }, { probe, withoutKubelet }) {
       const { namespace, command: argv = [], timeoutMs = probeTimeoutMs } = probe
-      const all = [...pods.store.values()]
-      const target = commandTarget(probe, all, withoutKubelet)
+      const allPods = [...pods.store.values()]
+      const target = commandTarget(probe, allPods, withoutKubelet)
       if (typeof target === 'string') return failure(target)
       const { node, warnings, ...container } = target
       function* run(): Flow<ProbeAnswer> {
@@ -99,34 +101,38 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
         return judgeCommand(probe, yield* ask(kubelet, 2 * timeoutMs, 'exec', { namespace, ...container, argv, timeoutMs }))
       }
       // The command may call any Service.
-      return timed(ctx, probe, run(), { node, warnings, backends: backendsOf([...services.store.values()], all, args.hasRealPods) })
+      return replyWithinTimeout(ctx, probe, run(), {
+        node,
+        warnings,
+        backends: backendsOf([...services.store.values()], allPods, args.hasRealPods)
+      })
     }
   }
 }
 
-/** Responds with the call's result and the `details`, at the probe's timeout at the latest. */
-function timed(
+/** Runs `call`, and replies with its result and `details`. A call that exceeds the probe's timeout is cancelled. */
+function replyWithinTimeout(
   ctx: Context<ProberProtocol> & { defer(): Later<ProbeAnswer> },
   { timeoutMs = probeTimeoutMs }: Probe,
   call: Flow<ProbeAnswer>,
   details: Partial<ProbeAnswer>,
   awaited?: () => string
 ): Later<ProbeAnswer> {
-  const later = ctx.defer()
-  const beganMs = ctx.nowMs
-  const respond = (answer: ProbeAnswer): void =>
-    ctx.answer(later, { ...details, ...answer, warnings: [...(details.warnings ?? []), ...(answer.warnings ?? [])] })
+  const reply = ctx.defer()
+  const startedAtMs = ctx.nowMs
+  const respond = (result: ProbeAnswer): void =>
+    ctx.answer(reply, { ...details, ...result, warnings: [...(details.warnings ?? []), ...(result.warnings ?? [])] })
   function* expire(): Flow<void> {
     yield* sleep('real', timeoutMs)
-    calling.cancel()
+    callFlow.cancel()
     respond(timedOut(timeoutMs, awaited?.()))
   }
   function* complete(): Flow<void> {
-    const answer = yield* call
-    expiring.cancel()
-    respond(answer.isAnswered ? { ...answer, tookMs: Math.min(timeoutMs, ctx.nowMs - beganMs) } : answer)
+    const result = yield* call
+    timeoutFlow.cancel()
+    respond(result.isAnswered ? { ...result, tookMs: Math.min(timeoutMs, ctx.nowMs - startedAtMs) } : result)
   }
-  const expiring = ctx.run(expire())
-  const calling = ctx.run(complete())
-  return later
+  const timeoutFlow = ctx.run(expire())
+  const callFlow = ctx.run(complete())
+  return reply
 }

@@ -1,6 +1,8 @@
-// Reconciler: runs a user's controller in a thread of its own, on a machine of its own. `kabuki controller add` brings it.
+// The reconciler actor runs a user's controller, which `kabuki controller add` starts on its own machine and thread. It
+// watches and writes objects through the API servers. The logic is in lib/system/controller.
 //
-// There is one of each controller, so it elects no leader. A new life lists its kinds again, and reconciles every object.
+// Each controller has only one instance, so there is no leader election. After a restart, the actor lists its kinds
+// again and reconciles every object.
 
 import type { ApiRef, Resource } from '../lib/kubernetes/client/index.js'
 import { ControllerScope, controllerDefaults, type ScopeState, scopeHandlers, scopeStateOf } from '../lib/kubernetes/controllers/index.js'
@@ -9,20 +11,20 @@ import { Reconciler } from '../lib/system/controller/index.js'
 import type { Compiled } from '../lib/system/index.js'
 
 export interface ReconcilerProtocol extends JoinProtocol {
-  /** Whether it has listed all kinds that it watches. */
+  /** Returns whether the controller has finished the initial list of every kind that it watches. */
   synced(): boolean
 }
 
 export interface ReconcilerArgs {
   readonly apiservers: readonly ApiRef[]
-  /** The resource of the kind that it is for, then those of the kinds that it owns. */
+  /** The resource that the controller reconciles, followed by the resources that it owns. */
   readonly watched: readonly Resource[]
 }
 
 export const reconcilerOf = (compiled: Compiled): Actor<ReconcilerProtocol, ReconcilerArgs, ScopeState, Clock> => ({
   name: 'reconciler',
   init(ctx, { apiservers, watched }) {
-    const scope = new ControllerScope(ctx, apiservers, controllerDefaults, later => ctx.answer(later, undefined), machineOf(ctx.self))
+    const scope = new ControllerScope(ctx, apiservers, controllerDefaults, reply => ctx.answer(reply, undefined), machineOf(ctx.self))
     new Reconciler(scope, compiled, watched)
     return scopeStateOf(scope)
   },

@@ -1,4 +1,5 @@
-// Roster: every actor a host can start, by name. The one place that loads code by need: a thread imports only what it plays.
+// The actor catalog loads actor definitions by name, for both hosts. It imports each actor's module on demand, so a
+// thread loads only the code of the actors that it runs.
 
 import type { PlannedArgs } from '../lib/plan/index.js'
 import type { AnyActor } from '../lib/runtime/actor/index.js'
@@ -13,7 +14,7 @@ export type { ProberArgs, ProberProtocol } from './prober.js'
 export type { ReconcilerProtocol } from './reconciler.js'
 export type { SupervisorProtocol } from './supervisor.js'
 
-const sources = {
+const loaders = {
   apiserver: async () => (await import('./apiserver.js')).apiserver,
   container: async () => (await import('./container.js')).container,
   containers: async () => (await import('./containers.js')).containers,
@@ -33,42 +34,45 @@ const sources = {
   supervisor: async () => (await import('./supervisor.js')).supervisorOf(find)
 }
 
-// This line compiles only if the plan gives each actor all arguments that it needs, and none that it does not know.
+// This line compiles only if the topology passes each actor all of its required arguments, and no unknown ones.
 null as unknown as PlannedArgs satisfies { [Name in keyof PlannedArgs]: Exactly<ArgsOf<Name>, PlannedArgs[Name]> }
-type ArgsOf<Name extends keyof typeof sources> = Parameters<Awaited<ReturnType<(typeof sources)[Name]>>['init']>[1]
-type Exactly<Wanted, Given> = Wanted & Record<Exclude<keyof Given, keyof Wanted>, never>
+type ArgsOf<Name extends keyof typeof loaders> = Parameters<Awaited<ReturnType<(typeof loaders)[Name]>>['init']>[1]
+type Exactly<Expected, Actual> = Expected & Record<Exclude<keyof Actual, keyof Expected>, never>
 
 const loaded = new Map<string, AnyActor>()
 
-export const actorNames: readonly string[] = Object.keys(sources)
+export const actorNames: readonly string[] = Object.keys(loaders)
 
-/** `judge:URL`: made of a module of the user's. */
-const judgePrefix = 'judge:'
-/** `reconciler:URL`: made of a user's controller, as it was compiled. */
+/** The actor name `judge:URL` means a plugin host for the user's scheduler plugin at that URL. */
+const pluginHostPrefix = 'judge:'
+/** The actor name `reconciler:URL` means a reconciler for the user's compiled controller at that URL. */
 const reconcilerPrefix = 'reconciler:'
 
 export async function load(name: string): Promise<AnyActor> {
-  if (name.startsWith(judgePrefix)) {
-    const plugin: unknown = ((await import(name.slice(judgePrefix.length))) as { default?: unknown }).default
+  if (name.startsWith(pluginHostPrefix)) {
+    const plugin: unknown = ((await import(name.slice(pluginHostPrefix.length))) as { default?: unknown }).default
     return (await import('./plugin-host.js')).pluginHostOf(plugin as Parameters<typeof pluginHostOf>[0])
   }
   if (name.startsWith(reconcilerPrefix)) {
     const compiled = await import(name.slice(reconcilerPrefix.length))
     return (await import('./reconciler.js')).reconcilerOf(compiled)
   }
-  const source = sources[name as keyof typeof sources]
-  if (source === undefined) throw new Error(`no actor is called ${name}; there are ${actorNames.join(', ')}`)
-  const actor = loaded.get(name) ?? ((await source()) as unknown as AnyActor)
+  const loader = loaders[name as keyof typeof loaders]
+  if (loader === undefined) throw new Error(`no actor is called ${name}; there are ${actorNames.join(', ')}`)
+  const actor = loaded.get(name) ?? ((await loader()) as unknown as AnyActor)
   loaded.set(name, actor)
   return actor
 }
 
-/** Loads every actor: a simulator starts them without waiting. */
+/** Loads every actor in advance, because the simulator starts actors synchronously. */
 export async function loadAll(): Promise<void> {
   for (const name of actorNames) await load(name)
 }
 
-/** An actor that was loaded; else only its name, which is all that starting it in another thread takes. */
+/**
+ * Returns an actor's definition if it is loaded. Otherwise returns a placeholder with only the name, which is enough to
+ * start the actor in another thread.
+ */
 export function find(name: string): AnyActor {
   return loaded.get(name) ?? { name, init: () => undefined, on: {} }
 }
