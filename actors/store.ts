@@ -90,7 +90,7 @@ export type StoreArgs = Omit<RecoveryArgs, 'raft'> & {
   /** How often what is left of leases enters the log, so that a new leader does not give all of it again. */
   readonly leaseCheckpointEveryMs?: number
   readonly watchProgressEveryMs?: number
-  /** How much the store may hold: see lib/store/member/quota.ts. */
+  /** How much the store may hold: see lib/store/member/kv/quota.ts. */
   readonly quotaBytes?: number
   /** How often the leader compares the hashes of all members. */
   readonly corruptionCheckEveryMs?: number

@@ -1,11 +1,11 @@
 // Snapshot handlers: what a member answers to who wants its state.
 
 import { type Context, type Flow, type Later, type Refusal, refuse, type Turn } from '../../runtime/actor/index.js'
+import { addRead } from './consensus/linearizable-reads.js'
+import type { Replica } from './member.js'
 import type { StoreMemberProtocol } from './protocol.js'
-import { addRead } from './reading.js'
-import type { Replica } from './replica.js'
-import { type SnapshotPart, sendPart } from './snapshot-sending.js'
-import { freshSnapshot, takeSnapshot } from './snapshotting.js'
+import { type SnapshotPart, sendPart } from './snapshots/sender.js'
+import { freshSnapshot, takeSnapshot } from './snapshots/snapshotter.js'
 
 interface Owner {
   readonly replica: Replica | undefined // Undefined while it recovers.

@@ -196,7 +196,7 @@ export interface StoreTxn {
   readonly failure: readonly StoreOp[]
   /** Its puts have packed values (lib/runtime/std/packed.ts). What it compares with, and is answered, is as it was. */
   readonly packed?: boolean | undefined
-  /** The cluster needs this write to keep running: a full store accepts it if it is small (lib/store/member/quota.ts). */
+  /** The cluster needs this write to keep running: a full store accepts it if it is small (lib/store/member/kv/quota.ts). */
   readonly mayUseReserve?: boolean | undefined
 }
 

@@ -1,8 +1,8 @@
 // History does not pile up when the cluster's clock runs ahead of real time.
 
 import t from 'tap'
-import { Compactor } from '../../../lib/store/member/compactor.js'
 import type { StoreStatus } from '../../../lib/store/member/index.js'
+import { Compactor } from '../../../lib/store/member/kv/compactor.js'
 import { Bench, self } from './bench.js'
 
 const hourMs = 3_600_000

@@ -18,7 +18,7 @@ export const diskAnimals: readonly Animal[] = [
   {
     name: 'a snapshot is marked in the log before its file is durable',
     modelledOn: alice,
-    file: 'lib/store/member/snapshotting.ts',
+    file: 'lib/store/member/snapshots/snapshotter.ts',
     replace: [
       [
         '  const failure = yield* writeInParts(',
@@ -33,7 +33,7 @@ export const diskAnimals: readonly Animal[] = [
   {
     name: 'the bytes of a snapshot are not checked',
     modelledOn: decay,
-    file: 'lib/store/member/snapshot-file.ts',
+    file: 'lib/store/member/snapshots/file-format.ts',
     replace: [["assert(crc32c(bytes, start, end) === view.getUint32(at + 4, true), 'a chunk", "assert(true, 'a chunk"]],
     habitat: 'decay',
     caught: { seeds: 8, of: 60 },
@@ -43,10 +43,10 @@ export const diskAnimals: readonly Animal[] = [
   {
     name: 'a full disk acknowledges what it does not save',
     modelledOn: fsync,
-    file: 'lib/store/member/room.ts',
+    file: 'lib/store/member/disk/disk-reserve.ts',
     replace: [
       ['if (room.held.length === 0 && hasRoomFor(room, bytes)) {', 'if (room.isFull || hasRoomFor(room, bytes)) {'],
-      ['  if (!mustSync) return // Only', '  if (!mustSync || replica.room.isFull) return // Only', 'lib/store/member/processing.ts']
+      ['  if (!mustSync) return // Only', '  if (!mustSync || replica.room.isFull) return // Only', 'lib/store/member/raft-loop.ts']
     ],
     habitat: 'fullDisks',
     caught: { seeds: 17, of: 20 },
@@ -56,7 +56,7 @@ export const diskAnimals: readonly Animal[] = [
   {
     name: 'room is not counted as it is used',
     modelledOn: quota,
-    file: 'lib/store/member/room.ts',
+    file: 'lib/store/member/disk/disk-reserve.ts',
     replace: [['  room.bytes -= bytes\n', '']],
     habitat: 'fullDisks',
     caught: { seeds: 18, of: 20 },
@@ -66,7 +66,7 @@ export const diskAnimals: readonly Animal[] = [
   {
     name: 'a disk that was full is held to be so for ever',
     modelledOn: alarm,
-    file: 'lib/store/member/full-disks.ts',
+    file: 'lib/store/member/disk/full-disks.ts',
     replace: [
       ['    else replica.fullDisks.delete(ctx.from)\n', ''],
       ['const wordHoldsMs = 5_000', 'const wordHoldsMs = Number.POSITIVE_INFINITY']

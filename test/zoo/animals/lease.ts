@@ -9,7 +9,7 @@ export const leaseAnimals: readonly Animal[] = [
     name: 'a deposed leader renews leases',
     modelledOn:
       'etcd [#12528](https://github.com/etcd-io/etcd/issues/12528), a leader that was deposed and does not know goes on with its leases',
-    file: 'lib/store/member/leasing.ts',
+    file: 'lib/store/member/leases/lease-service.ts',
     replace: [
       [
         'readonly id: number } & Asker): Later<any> {\n  return confirmed(ctx, replica, later => {\n',
@@ -27,7 +27,7 @@ export const leaseAnimals: readonly Animal[] = [
   {
     name: 'a deposed leader tells what is left of leases',
     modelledOn: 'etcd [#17642](https://github.com/etcd-io/etcd/pull/17642), a remaining time told while the leader changed was wrong',
-    file: 'lib/store/member/leasing.ts',
+    file: 'lib/store/member/leases/lease-service.ts',
     replace: [
       [
         'LeaseQuery & Asker): Later<StoreLease> {\n  return confirmed(ctx, replica, later => {\n',
@@ -47,7 +47,7 @@ export const leaseAnimals: readonly Animal[] = [
     name: 'a renewal leaves the checkpoint as it was',
     modelledOn:
       'etcd [#9924](https://github.com/etcd-io/etcd/pull/9924): a renewal takes the checkpoint back in the log, or a new leader starts from it',
-    file: 'lib/store/member/leasing.ts',
+    file: 'lib/store/member/leases/lease-service.ts',
     replace: [['    if (checkpoint === 0) return ctx.answer', '    if (checkpoint >= 0) return ctx.answer']],
     habitat: 'checkpoints',
     caught: { seeds: 6, of: 20 },
@@ -57,7 +57,7 @@ export const leaseAnimals: readonly Animal[] = [
   {
     name: 'a lease is told gone before it is',
     modelledOn: 'etcd [#15247](https://github.com/etcd-io/etcd/issues/15247): what a leader holds to be over need not be so for the next',
-    file: 'lib/store/member/leasing.ts',
+    file: 'lib/store/member/leases/lease-service.ts',
     replace: [
       [
         "    if (ttlSeconds === undefined) return enter(replica, { type: 'leaseRevoke', id }, { later, answer: goneAnswer })",
@@ -79,7 +79,7 @@ export const leaseAnimals: readonly Animal[] = [
       // A renewal that first takes a checkpoint back in the log comes behind the revocation there, and is refused after all.
       ['const checkpointMsMin = 1_000', 'const checkpointMsMin = 1e9'],
       // Leases of a second end often enough.
-      ['export const ttlSecondsMinDefault = 2', 'export const ttlSecondsMinDefault = 1', 'lib/store/member/leasing.ts']
+      ['export const ttlSecondsMinDefault = 2', 'export const ttlSecondsMinDefault = 1', 'lib/store/member/leases/lease-service.ts']
     ],
     habitat: 'leases',
     caught: { seeds: 9, of: 20 },

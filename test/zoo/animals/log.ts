@@ -47,7 +47,7 @@ export const logAnimals: readonly Animal[] = [
     name: 'the log is released before the snapshot is marked in it',
     modelledOn:
       'etcd [#10219](https://github.com/etcd-io/etcd/issues/10219), a crash between the log and its snapshot; [#11888](https://github.com/etcd-io/etcd/pull/11888) releases last',
-    file: 'lib/store/member/snapshotting.ts',
+    file: 'lib/store/member/snapshots/snapshotter.ts',
     replace: [
       ['  saveBatch(ctx, replica, { snapshot: { index, term, fileName } })\n', ''],
       [

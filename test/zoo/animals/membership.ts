@@ -95,7 +95,7 @@ export const membershipAnimals: readonly Animal[] = [
   {
     name: 'a snapshot file forgets the voters before',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §7: a snapshot includes the latest configuration, be it a joint one',
-    file: 'lib/store/member/snapshot-file.ts',
+    file: 'lib/store/member/snapshots/file-format.ts',
     replace: [['[voters, learners, removed, returning, outgoing, learnersNext]', '[voters, learners, removed, returning, [], []]']],
     habitat: 'replacers',
     caught: { seeds: 18, of: 60 },

@@ -6,7 +6,7 @@ export const storeAnimals: readonly Animal[] = [
   {
     name: 'every read is of the state at hand',
     modelledOn: '[Jepsen: etcd and Consul](https://aphyr.com/posts/316-call-me-maybe-etcd-and-consul), reads were not linearizable',
-    file: 'lib/store/member/requests.ts',
+    file: 'lib/store/member/kv/key-value-service.ts',
     replace: [['if (query.serializable === true && replica.reads.isCurrent) return', "if (query.key !== '') return"]],
     habitat: 'store',
     caught: { seeds: 12, of: 20 },
@@ -20,7 +20,7 @@ export const storeAnimals: readonly Animal[] = [
   {
     name: 'a read is answered before its index is applied',
     modelledOn: '[Raft thesis](https://github.com/ongardie/dissertation) §6.4: a read waits until the state machine has reached its index',
-    file: 'lib/store/member/reading.ts',
+    file: 'lib/store/member/consensus/linearizable-reads.ts',
     replace: [
       ['    if (batch.index > applied.index) waiting.push(batch)', '    if (batch.index > applied.index + readsMax) waiting.push(batch)']
     ],
@@ -48,7 +48,7 @@ export const storeAnimals: readonly Animal[] = [
   {
     name: 'an acknowledgement leaves before the save',
     modelledOn: 'TiKV [#994](https://github.com/tikv/tikv/issues/994), a follower acknowledged what it then lost',
-    file: 'lib/store/member/processing.ts',
+    file: 'lib/store/member/raft-loop.ts',
     replace: [
       [
         '    save(ctx, replica, ready)\n    send(ctx, replica, ready.messagesAfterSave)\n',
@@ -64,7 +64,7 @@ export const storeAnimals: readonly Animal[] = [
     name: 'an entry is applied again after a restart',
     modelledOn:
       'etcd [#13766](https://github.com/etcd-io/etcd/issues/13766), the index of what is applied was not saved with what it applied',
-    file: 'lib/store/member/snapshotting.ts',
+    file: 'lib/store/member/snapshots/snapshotter.ts',
     replace: [
       [
         '  const meta = replica.raft.snapshotMeta(replica.applied.index)\n  const header',
@@ -83,7 +83,7 @@ export const storeAnimals: readonly Animal[] = [
   {
     name: 'a write in doubt is passed on again',
     modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction that was retried took effect twice',
-    file: 'lib/store/member/proposing.ts',
+    file: 'lib/store/member/kv/writes.ts',
     replace: [
       [
         '  const outcome = yield* pass(leader as Ref<StoreMemberProtocol>)\n',
@@ -98,7 +98,7 @@ export const storeAnimals: readonly Animal[] = [
   {
     name: 'a write in doubt is told to have failed',
     modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
-    file: 'lib/store/member/processing.ts',
+    file: 'lib/store/member/raft-loop.ts',
     replace: [
       [
         "ctx.answer(waiting.later, doubt('leader lost', 'the leader changed before the write was decided'))",
