@@ -1,370 +1,230 @@
-// Store: one member of the replicated store. Handlers only note what is asked; `settled` decides for the whole batch:
-// one Raft entry for all its writes, one round for all its reads, one sync.
+// The store actor is one member of the replicated store. Its protocol is in lib/store/member/protocol.ts.
+//
+// Handlers queue writes and reads. After each batch of messages, `settled` runs the Raft loop (member/raft-loop.ts),
+// so the batch needs one log entry for all its writes, one heartbeat round for all its reads, and one disk sync.
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
 import { disk } from '../lib/io/disk/index.js'
-import { type Actor, ask, type Context, type Flow, type Ref, sleep } from '../lib/runtime/actor/index.js'
+import { type Actor, type Flow, refuse } from '../lib/runtime/actor/index.js'
 import {
-  alarmHandlers,
-  askWhetherItLeads,
-  authHandlers,
-  type Beside,
-  begin,
-  Compactor,
-  checkCorruption,
-  checkpointEveryMsDefault,
-  corruptionCheckEveryMsDefault,
-  detailsOf,
-  endRests,
-  guarded,
-  hashHandlers,
-  isMute,
-  isRemoved,
-  isRoomDue,
-  keyHandlers,
-  leaseHandlers,
-  leasesDueMs,
-  logPart,
-  makeRoom,
-  memberHandlers,
-  newLeasing,
-  newQuota,
-  notifyProgress,
-  Pace,
-  type Placer,
-  type Placing,
-  place,
-  placeAgain,
-  placeMembers,
-  process,
-  progressEveryMsDefault,
-  proposeHandlers,
-  quotaBytesDefault,
-  type RecoveryArgs,
-  type Replica,
-  raftNow,
-  receiveSnapshot,
-  rejoinHandlers,
-  releaseNewborn,
+  createMember,
+  describeRaft,
+  guardHandlers,
+  hashLogEntries,
+  leaveCluster,
+  logIn,
+  type Member,
+  type MemberConfig,
+  type MemberContext,
+  type MemberTimer,
+  notLeader,
+  PeerMonitor,
+  recovering,
+  recoverMember,
   removedReason,
-  roomHandlers,
-  type SnapshotLimits,
   type StoreMemberProtocol,
-  type StorePlace,
-  sayGoodbye,
-  sendNews,
-  showIndexes,
-  sinkChanged,
-  snapshotDue,
-  snapshotHandlers,
-  snapshotLimits,
-  standingSinkChanged,
-  starting,
-  statusHandlers,
-  stepWithin,
-  supportHandlers,
-  takeSnapshot,
-  tendLeases,
-  tickMsDefault,
-  ttlSecondsMinDefault,
-  watchHandlers,
-  watchPeers
+  schedulePeriodic
 } from '../lib/store/member/index.js'
-import { type Decided, foundedBy, type LeaseReads, membersOf } from '../lib/store/raft/index.js'
+import type { Decided } from '../lib/store/raft/index.js'
 
-export type StoreArgs = Omit<RecoveryArgs, 'raft'> & {
-  readonly tickMs?: number
-  readonly raft?: Partial<RecoveryArgs['raft']>
-  readonly snapshots?: Partial<SnapshotLimits>
-  readonly txnBytesMax?: number
-  /** Every so often the leader forgets what is older than one such period, as upstream's apiserver has etcd do. */
-  readonly compactEveryMs?: number
-  /** The cluster's supervisor, which starts the stores of added members and stops the stores of removed ones. */
-  readonly supervisor?: string
-  /** Come and go with each member, on its machine. */
-  readonly beside?: readonly Beside[]
-  /** Linearizable reads without a round of heartbeats while the leader's lease lasts. All members must agree, and have one clock: lib/store/raft/config.ts. */
-  readonly leaseReads?: boolean
-  /** Size limit for the values in the history. Above it, the leader compacts all but the newest quarter. */
-  readonly historyBytesMax?: number
-  /** How often what is left of leases enters the log, so that a new leader does not give all of it again. */
-  readonly leaseCheckpointEveryMs?: number
-  readonly watchProgressEveryMs?: number
-  /** How much the store may hold: see lib/store/member/kv/quota.ts. */
-  readonly quotaBytes?: number
-  /** How often the leader compares the hashes of all members. */
-  readonly corruptionCheckEveryMs?: number
-}
+export type StoreArgs = MemberConfig
 
 interface StoreState {
-  readonly args: StoreArgs
-  readonly snapshots: SnapshotLimits
-  replica: Replica | undefined // Undefined while it recovers.
-  isLost: boolean // Its log was damaged: it knows nothing of its past.
-  readonly unmonitored: Set<string> // Peers whose death was told: watched again when they speak.
-  readonly compactor: Compactor
-  isLeaving: boolean
-  hintMs: number // When the timer `hint` fires; Infinity: it is not set.
-  readonly placing: Placing
-  readonly placer: Placer | undefined
-  readonly heard: Set<string> // Who spoke to this member while it recovers.
+  readonly config: MemberConfig
+  readonly peers: PeerMonitor
+  /** The member's components. This is undefined during recovery, and after the member was removed. */
+  member: Member | undefined
+  /** Whether recovery found the log or the snapshot damaged, so that the member had to rejoin. */
+  hasLostData: boolean
 }
 
-type StoreTimer = 'wake' | 'again' | 'news' | 'compact' | 'hint' | 'progress' | 'rested' | 'corruption'
-type StoreContext = Context<StoreMemberProtocol, StoreTimer>
-
-/** Raft's own defaults are for ticks of 10 ms. Followers wait for two heartbeats: rarer ones would cost less, and make a busy machine elect. */
-const raftTicks = {
-  heartbeatTicks: 4,
-  electionTicks: 9,
-  electionJitterTicks: 4,
-  retryTicks: 2,
-  hintJitterTicksMax: 1,
-  snapshotTicksMax: 200,
-  tailBytesMax: 8 << 20
-}
-/** A dead leader is replaced sooner than ticks would have it; by chance, so that two followers seldom ask at once. */
-const hintJitterMsMax = 40
-const heardMax = 100
-const firstElectionMs = 300
-const firstElectionRetryMs = 5
-
-export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer> = {
+export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTimer> = {
   name: 'store',
   ports: [disk, cryptoPort],
   mailboxMax: 100_000,
-  init(ctx, args) {
-    const state: StoreState = {
-      args,
-      snapshots: { ...snapshotLimits, ...args.snapshots },
-      replica: undefined,
-      isLost: false,
-      unmonitored: new Set(),
-      compactor: new Compactor(args),
-      isLeaving: false,
-      hintMs: Number.POSITIVE_INFINITY,
-      placing: { placed: undefined, placedMs: 0 },
-      placer: placerOf(args),
-      heard: new Set()
-    }
+
+  init(ctx, config) {
+    const state: StoreState = { config, peers: new PeerMonitor(), member: undefined, hasLostData: false }
     ctx.show({ role: 'recovering', term: 0, leader: '' })
-    ctx.run(recoverFlow(ctx, state))
+    ctx.run(start(ctx, state))
     return state
   },
-  on: guarded({
-    ...snapshotHandlers,
-    ...keyHandlers,
-    ...authHandlers,
-    ...proposeHandlers,
-    ...watchHandlers,
-    ...leaseHandlers,
-    ...alarmHandlers,
-    raft(ctx, state, { messages }) {
-      const { replica } = state
-      if (state.unmonitored.delete(ctx.from)) ctx.monitor(ctx.from)
-      if (replica === undefined) return hear(state, ctx.from)
-      if (replica.raft.membership.removed.includes(ctx.from)) return tellRemoved(ctx, replica, ctx.from)
-      raftNow(ctx, replica)
+
+  on: guardHandlers<StoreState>(state => state.member?.access, {
+    // Keys and watches
+    range: (ctx, { member }, query) => member?.keyValues.range(ctx, query) ?? recovering(),
+    revision: (ctx, { member }) => member?.keyValues.revision(ctx) ?? recovering(),
+    txn: (ctx, { member }, request) => member?.keyValues.txn(ctx, request) ?? recovering(),
+    compact: (ctx, { member }, request) => member?.keyValues.compact(ctx, request) ?? recovering(),
+    propose: (ctx, { member }, proposal) => member?.writes.submitForwarded(ctx, proposal) ?? notLeader(),
+    watch: (ctx, { member }, request) => member?.watches.open(ctx, request) ?? recovering(),
+    requestProgress: (_ctx, { member }, { group }) => member?.watches.requestProgress(group) ?? recovering(),
+
+    // Leases
+    grantLease: (ctx, { member }, request) => member?.leases.grant(ctx, request) ?? recovering(),
+    revokeLease: (ctx, { member }, request) => member?.leases.revoke(ctx, request) ?? recovering(),
+    keepAliveLease: (ctx, { member }, request) => member?.leases.renew(ctx, request) ?? recovering(),
+    renewLease: (ctx, { member }, request) => member?.leases.renewAsLeader(ctx, request) ?? notLeader(),
+    lease: (ctx, { member }, query) => member?.leases.describe(ctx, query) ?? recovering(),
+    describeLease: (ctx, { member }, query) => member?.leases.describeAsLeader(ctx, query) ?? notLeader(),
+    leases: (ctx, { member }, request) => member?.leases.list(ctx, request?.caller) ?? recovering(),
+
+    // Users and roles
+    auth: (ctx, { member }, request) => member?.auth.handle(ctx, request) ?? recovering(),
+    changeAuth: (ctx, { member }, request) => member?.auth.change(ctx, request) ?? recovering(),
+    admit: (ctx, { member }, request) => member?.auth.admit(ctx, request) ?? recovering(),
+    authenticate: (ctx, state, credentials) => logIn(ctx, () => state.member?.stateMachine, credentials),
+
+    // Replication and elections
+    raft(ctx, { member, peers }, { messages }) {
+      peers.monitorIfRestarted(ctx, ctx.from)
+      if (member === undefined) return peers.addContact(ctx.from)
+      if (member.removal.isRemoved(ctx.from)) return member.removal.notify(ctx, ctx.from)
+      member.ticker.catchUp(ctx.nowMs)
       for (const message of messages) {
-        if (message.type === 'snapshot') ctx.run(receiveSnapshot(ctx, replica, message))
-        else stepWithin(replica, message)
+        if (message.type === 'snapshot') ctx.run(member.snapshotReceiver.receive(ctx, message))
+        else member.inbox.deliver(message)
       }
     },
-    timeOut: (ctx, { replica }) => void (replica !== undefined && raftNow(ctx, replica).campaign()),
-    ...roomHandlers,
-    currentTerm(_ctx, { replica, isLost }) {
-      if (replica !== undefined) return { term: replica.raft.term }
-      return isLost ? { term: null } : starting()
+    timeOut: (ctx, { member }) => member?.elections.campaign(ctx),
+    leads: (_ctx, { member }, { term }) => ({ leads: member?.raft.isLeader === true && member.raft.term === term }),
+    currentTerm(_ctx, { member, hasLostData }) {
+      if (member !== undefined) return { term: member.raft.term }
+      return hasLostData ? { term: null } : recovering()
     },
+    transferLeadership: (ctx, { member }, { to }) => member?.elections.transferLeadership(ctx, to) ?? recovering(),
+
+    // Snapshots
+    snapshotPart: (ctx, { member }, request) => member?.snapshotSender.sendChunk(ctx, request) ?? recovering(),
+    freshSnapshot: (ctx, { member }) => member?.snapshotSender.prepareFresh(ctx) ?? recovering(),
+    snapshotFailed: (ctx, { member }) => member?.raft.snapshotFailed(ctx.from),
+    snapshotDamaged: (ctx, { member }, { index }) => member?.snapshotter.replaceDamaged(ctx, index),
+
+    // Membership
+    members: (ctx, { member }) => member?.membership.handle(ctx, { request: 'members', body: undefined }) ?? recovering(),
+    addMember: (ctx, { member }, body) => member?.membership.handle(ctx, { request: 'addMember', body }) ?? recovering(),
+    removeMember: (ctx, { member }, body) => member?.membership.handle(ctx, { request: 'removeMember', body }) ?? recovering(),
+    promoteMember: (ctx, { member }, body) => member?.membership.handle(ctx, { request: 'promoteMember', body }) ?? recovering(),
+    replaceMembers: (ctx, { member }, body) => member?.membership.handle(ctx, { request: 'replaceMembers', body }) ?? recovering(),
+    decideMembers: (ctx, { member }, request) => member?.membership.handleAsLeader(ctx, request) ?? notLeader(),
+    rejoin: (ctx, { member }) => member?.membership.readmit(ctx, ctx.from) ?? refuse('no leader', 'it recovers'),
+    decided: (_ctx, { member }, entry) => member?.raft.learn(entry),
     removed(ctx, state, { decided }) {
-      if (state.replica === undefined) return hear(state, ctx.from) // Whom it asks in its own time.
-      if (state.isLeaving) return
+      if (state.member === undefined) return state.peers.addContact(ctx.from)
       ctx.log('removed', { toldBy: ctx.from })
       leave(ctx, state, decided)
     },
-    ...memberHandlers,
-    ...rejoinHandlers,
-    ...supportHandlers,
-    ...statusHandlers,
-    log: (_ctx, { replica }, { index }) => (replica === undefined ? starting() : logPart(replica.raft, index)),
-    ...hashHandlers
+
+    // Disk space
+    hasRoom: (_ctx, { member }) => (member === undefined ? recovering() : !member.reserve.isDiskFull),
+    checkRoom: (_ctx, { member }) => member?.reserve.requestRefill(),
+    roomFound: (ctx, { member }, { isFull }) => member?.fullDisks.recordReport(ctx, ctx.from, isFull),
+
+    // Maintenance
+    alarms: (ctx, { member }, request) => member?.alarms.handle(ctx, request) ?? recovering(),
+    listAlarms: (ctx, { member }, filter) => member?.alarms.listAsLeader(ctx, filter) ?? notLeader(),
+    hash: (_ctx, { member }, { revision }) => member?.corruptionChecker.hash(revision) ?? recovering(),
+    status: (ctx, { member }) => member?.status.current(ctx) ?? recovering(),
+    standing: (ctx, { member }) => member?.status.watchLeadership(ctx) ?? recovering(),
+    log: (_ctx, { member }, { index }) => (member === undefined ? recovering() : hashLogEntries(member.raft, index))
   }),
-  timers: {
-    wake(ctx, state) {
-      const { replica } = state
-      if (replica === undefined) return
-      if (isMute(replica.room)) replica.pace.skip(ctx.nowMs)
-      else replica.pace.wake(replica.raft, ctx.nowMs)
-      askWhetherRemoved(ctx, replica)
-      if (state.args.supervisor === undefined) remindRemoved(ctx, replica)
-      tendLeases(ctx, replica)
-      placeAgain(ctx, replica, state.placing, state.placer)
-    },
-    again: () => undefined, // Its turn is followed by `settled`.
-    hint(ctx, state) {
-      const { replica } = state
-      state.hintMs = Number.POSITIVE_INFINITY
-      if (replica !== undefined && replica.raft.leader === null) raftNow(ctx, replica).campaign()
-    },
-    news: (ctx, { replica }) => void (replica !== undefined && sendNews(ctx, replica)),
-    compact(ctx, { replica, compactor }) {
-      ctx.timer('compact', 'real', compactor.everyMs)
-      if (replica !== undefined) compactor.compactOld(replica)
-    },
-    corruption(ctx, { args, replica }) {
-      ctx.timer('corruption', 'real', args.corruptionCheckEveryMs ?? corruptionCheckEveryMsDefault)
-      if (replica !== undefined) ctx.run(checkCorruption(ctx, replica))
-    },
-    progress(ctx, { args, replica }) {
-      ctx.timer('progress', 'real', args.watchProgressEveryMs ?? progressEveryMsDefault)
-      if (replica !== undefined) notifyProgress(replica)
-    },
-    rested: (ctx, { replica }) => void (replica !== undefined && endRests(ctx, replica))
-  },
-  sink(_ctx, { replica }, sink, event) {
-    if (replica !== undefined && !standingSinkChanged(replica, sink, event)) sinkChanged(replica, sink, event)
-  },
-  details: ({ replica, hintMs }) => detailsOf(replica, hintMs),
-  down(ctx, state, actor) {
-    const { args, replica, unmonitored } = state
-    unmonitored.add(actor)
-    if (replica === undefined) return
-    const led = replica.raft.leader === actor
-    raftNow(ctx, replica).peerDown(actor)
-    if (!led) return
-    const campaignSoon = (): void => {
-      const delayMs = ctx.random() * hintJitterMsMax
-      state.hintMs = ctx.nowMs + delayMs
-      ctx.timer('hint', 'real', delayMs)
-    }
-    if (args.leaseReads === true) ctx.run(askWhetherItLeads(replica, actor, campaignSoon))
-    else campaignSoon()
-  },
+
   settled(ctx, state) {
-    const { replica, snapshots } = state
-    if (replica === undefined) return
-    state.compactor.compactExcess(replica, ctx.clusterMs)
-    if (process(ctx, replica)) ctx.timer('again', 'real', 0)
-    showIndexes(ctx, replica)
-    if (isRoomDue(replica)) ctx.run(makeRoom(ctx, replica))
-    if (snapshotDue(replica, snapshots) || (replica.raft.needsSnapshot && !replica.snapshotting)) ctx.run(takeSnapshot(ctx, replica))
-    place(ctx, replica, state.placing, state.placer)
-    sleepOn(ctx, state, replica)
-    if (!isRemoved(ctx.self, replica) || state.isLeaving) return
-    ctx.log('removed', { index: replica.applied.index })
+    const { member } = state
+    if (member === undefined) return
+    member.compactor.compactExcess(ctx.clusterMs)
+    member.ticker.catchUp(ctx.nowMs)
+    member.raftLoop.run(ctx)
+
+    // The loop may have applied entries, or ended this member's leadership.
+    member.snapshotReceiver.discardReceived()
+    member.lessor.demoteIfDeposed()
+    member.configChanges.failIfDeposed(ctx)
+    member.elections.settleTransfer(ctx)
+    member.status.publishChanges(ctx)
+    const hasMoreEvents = member.watches.sendEvents(ctx)
+    const hasMoreToShrink = member.stateMachine.shrink()
+    // Serving a read can queue a command, as the renewal of a lease does.
+    const hasMoreCommands = member.proposals.hasQueued && !member.diskMonitor.isRefilling
+    if (hasMoreEvents || hasMoreToShrink || hasMoreCommands) ctx.timer('again', 'real', 0)
+
+    member.status.publishIndexes(ctx)
+    member.diskMonitor.refillIfDue(ctx)
+    member.snapshotter.takeIfDue(ctx)
+    member.placement.reconcile(ctx)
+    member.ticker.scheduleWake(ctx, member.removal.nextReminderMs(ctx) ?? member.lessor.nextDueMs)
+    if (!member.removal.isRemoved(ctx.self)) return
+    ctx.log('removed', { index: member.stateMachine.appliedIndex })
     leave(ctx, state)
-  }
-}
+  },
 
-/** Until something is due: an idle member wakes for nothing else. */
-function sleepOn(ctx: StoreContext, { args }: StoreState, { pace, raft, leasing }: Replica): void {
-  const reminds = args.supervisor === undefined && raft.isLeader && raft.membership.removed.length > 0
-  const otherMs = reminds ? ctx.nowMs + (args.tickMs ?? tickMsDefault) : leasesDueMs(leasing)
-  const sleepMs = pace.sleepMs(raft, ctx.nowMs, otherMs)
-  if (sleepMs !== undefined) ctx.timer('wake', 'real', sleepMs)
-}
-
-function hear({ heard }: StoreState, from: string): void {
-  if (heard.size < heardMax) heard.add(from)
-}
-
-/** Where nobody supervises them: one that knows only members that are gone has nobody to ask. */
-function remindRemoved(ctx: StoreContext, replica: Replica): void {
-  const { isLeader, membership } = replica.raft
-  const member = membership.removed[replica.reminded % membership.removed.length]
-  if (!isLeader || member === undefined) return
-  replica.reminded++
-  tellRemoved(ctx, replica, member)
-}
-
-const tellRemoved = (ctx: StoreContext, { raft }: Replica, member: string): void =>
-  ctx.tell(member as typeof ctx.self, 'removed', { decided: raft.decided })
-
-/** A learner does not campaign: it would never hear that it was removed. Who knows says so to whoever speaks to it. */
-function askWhetherRemoved(ctx: StoreContext, { raft }: Replica): void {
-  if (raft.isVoter || raft.leader !== null) return
-  const members = membersOf(raft.membership)
-  const other = members[Math.floor(ctx.random() * members.length)]
-  if (other !== undefined && other !== ctx.self) ctx.tell(other as typeof ctx.self, 'raft', { messages: [] })
-}
-
-/** So much of the time for which followers stand by their leader that clocks may differ by a quarter, and a tick is lost. */
-const leaseShare = 0.75
-
-function leasesOf(ctx: StoreContext, args: StoreArgs): { leaseReads?: LeaseReads } {
-  if (args.leaseReads !== true) return {}
-  const electionTicks = args.raft?.electionTicks ?? raftTicks.electionTicks
-  const leaseMs = leaseShare * (electionTicks - 1) * (args.tickMs ?? tickMsDefault)
-  return { leaseReads: { nowMs: () => ctx.nowMs, leaseMs, clocksAgree: () => ctx.clocksAgree } }
-}
-
-/** Whom this member may ask to start others. */
-function placerOf(args: StoreArgs): Placer | undefined {
-  const { supervisor, beside = [] } = args
-  return supervisor === undefined ? undefined : { supervisor: supervisor as Ref<StorePlace>, args, beside }
-}
-
-/** Removed: whoever supervises it is not to start it again, and is told of the members it knew: it may be that nobody else does. */
-function leave(ctx: StoreContext, state: StoreState, told?: Decided): void {
-  const { replica, placer } = state
-  state.isLeaving = true
-  state.replica = undefined
-  ctx.show({ role: 'removed', term: 0, leader: '' })
-  function* end(): Flow<void> {
-    const members = yield* sayGoodbye(ctx, replica, told)
-    const known = { voters: members.filter(member => member !== ctx.self), learners: [], removed: [ctx.self] }
-    if (placer !== undefined) placeMembers(ctx, placer, known)
-    ctx.stop(removedReason)
-  }
-  ctx.run(end())
-}
-
-function* recoverFlow(ctx: StoreContext, state: StoreState): Flow<void> {
-  const { args } = state
-  const raft = { ...raftTicks, ...args.raft, id: ctx.self as string, ...leasesOf(ctx, args) }
-  const tickMs = args.tickMs ?? tickMsDefault
-  const electionMs = (raft.electionTicks + raft.electionJitterTicks) * tickMs
-  const lost = (): void => {
-    state.isLost = true
-    // Only founders are started with the cluster. If they all lost their past, nobody else would start those that can help.
-    if (state.placer !== undefined) placeMembers(ctx, state.placer, foundedBy(args.knownMembers ?? []))
-  }
-  const replica = yield* begin(ctx, { ...args, raft }, lost, state.heard)
-  if (typeof replica === 'string') {
-    ctx.log('cannot begin', { reason: replica })
-    if (replica === removedReason) {
-      ctx.log('removed', { toldBy: 'its past, or the others' })
-      return leave(ctx, state)
+  timers: {
+    wake(ctx, { member }) {
+      if (member === undefined) return
+      if (member.reserve.isExhausted) member.ticker.skip(ctx.nowMs)
+      else member.ticker.tick(ctx.nowMs)
+      member.removal.pingIfLeaderless(ctx)
+      member.removal.remindNext(ctx)
+      member.lessor.expireAndCheckpoint(ctx)
+      member.placement.retry(ctx)
+    },
+    again: () => undefined, // The runtime calls `settled` after this turn.
+    hint: (ctx, { member }) => member?.elections.campaignIfLeaderless(ctx),
+    news: (ctx, { member }) => member?.outbox.sendDueNotifications(ctx),
+    rested: (ctx, { member }) => member?.watches.resumeThrottled(ctx),
+    compact(ctx, { config, member }) {
+      schedulePeriodic(ctx, config, 'compact')
+      member?.compactor.compactOld()
+    },
+    corruption(ctx, { config, member }) {
+      schedulePeriodic(ctx, config, 'corruption')
+      if (member !== undefined) ctx.run(member.corruptionChecker.check(ctx))
+    },
+    progress(ctx, { config, member }) {
+      schedulePeriodic(ctx, config, 'progress')
+      member?.watches.queueProgressForIdle()
     }
-    return ctx.stop(replica)
-  }
-  replica.leasing = newLeasing({
-    ttlSecondsMin: Math.max(ttlSecondsMinDefault, Math.ceil((1.5 * electionMs) / 1000)),
-    extensionMs: electionMs,
-    checkpointEveryMs: args.leaseCheckpointEveryMs ?? checkpointEveryMsDefault
+  },
+
+  down(ctx, { member, peers }, peer) {
+    peers.markDead(peer)
+    member?.elections.handlePeerDown(ctx, peer)
+  },
+
+  sink(_ctx, { member }, sink, event) {
+    if (member !== undefined && !member.status.handleSinkEvent(sink, event)) member.watches.handleSinkEvent(sink, event)
+  },
+
+  details: ({ member }) =>
+    member === undefined ? { facts: { role: 'recovering' } } : describeRaft(member.raft, member.ticker, member.elections.earlyCampaignMs)
+}
+
+/** Recovers the member's state from its disk or from the leader, and then starts to serve requests. */
+function* start(ctx: MemberContext, state: StoreState): Flow<void> {
+  const { config, peers } = state
+  const recovered = yield* recoverMember(ctx, config, peers.contacts, () => {
+    state.hasLostData = true
   })
-  replica.quota = newQuota(args.quotaBytes ?? quotaBytesDefault)
-  replica.pace = new Pace(tickMs, ctx.nowMs)
-  if (args.supervisor !== undefined) yield* releaseNewborn(ctx, replica, args.supervisor)
-  state.replica = replica
-  watchPeers(ctx, replica)
-  ctx.timer('compact', 'real', state.compactor.everyMs)
-  ctx.timer('progress', 'real', args.watchProgressEveryMs ?? progressEveryMsDefault)
-  ctx.timer('corruption', 'real', args.corruptionCheckEveryMs ?? corruptionCheckEveryMsDefault)
-  ctx.log('recovered', { term: replica.raft.term, index: replica.applied.index, revision: replica.mvcc.revision })
-  if (args.members[0] === ctx.self) yield* firstElection(ctx, replica, args.members)
+  if (typeof recovered === 'string') {
+    ctx.log('cannot begin', { reason: recovered })
+    if (recovered !== removedReason) return ctx.stop(recovered)
+    ctx.log('removed', { toldBy: 'its past, or the others' })
+    return leave(ctx, state)
+  }
+  const member = createMember(config, recovered, peers, ctx.nowMs)
+  const { raft, stateMachine, elections } = member
+  yield* elections.releaseLeaseOnClusterStart(ctx)
+  state.member = member
+  peers.monitorAll(ctx, raft.membership)
+  for (const timer of ['compact', 'progress', 'corruption'] as const) schedulePeriodic(ctx, config, timer)
+  ctx.log('recovered', { term: raft.term, index: stateMachine.appliedIndex, revision: stateMachine.mvcc.revision })
+  yield* elections.campaignAtStart(ctx)
 }
 
-/** A cluster that starts need not wait for an election timeout: its first member campaigns once it has company. */
-function* firstElection(ctx: StoreContext, replica: Replica, members: readonly string[]): Flow<void> {
-  const untilMs = ctx.nowMs + firstElectionMs
-  for (const other of members.slice(1) as Ref<StoreMemberProtocol>[]) {
-    while (replica.raft.leader === null && ctx.nowMs < untilMs) {
-      const answer = yield* ask(other, firstElectionMs, 'currentTerm')
-      if (answer.ok) break
-      yield* sleep('real', firstElectionRetryMs)
-    }
-    if (members.length <= 3) break // With this one they are a majority.
-  }
-  if (replica.raft.leader === null && ctx.nowMs < untilMs) raftNow(ctx, replica).campaign() // With pre-vote: a leader we have not heard of stays.
+/** Shuts down a member that was removed. `committed` is the entry that came with a peer's `removed` message. */
+function leave(ctx: MemberContext, state: StoreState, committed?: Decided): void {
+  const removal = state.member?.removal
+  state.member = undefined
+  ctx.show({ role: 'removed', term: 0, leader: '' })
+  ctx.run(leaveCluster(ctx, state.config, removal, committed))
 }

@@ -9,7 +9,7 @@ import { runInNewContext } from 'node:vm'
 import { ClusterRuntime } from '../lib/cluster/index.js'
 import type { Ref } from '../lib/runtime/actor/index.js'
 import { Journal, syncedBytes } from '../lib/runtime/threads/index.js'
-import { restoredMember, type StoreMemberProtocol, snapshotFile } from '../lib/store/member/index.js'
+import { createRestoredMember, encodeSnapshot, type StoreMemberProtocol } from '../lib/store/member/index.js'
 import { CommandWriter, Mvcc } from '../lib/store/mvcc/index.js'
 import { type WalEntry, WalWriter } from '../lib/store/wal/index.js'
 import type { Figure, Scenario } from './scenario.js'
@@ -93,7 +93,7 @@ function writeLog(journal: Journal): void {
     unmarked = 0
     const fileName = `snapshot-${String(index).padStart(16, '0')}`
     const membership = { voters: [member], learners: [], removed: [] }
-    writeFile(journal, fileName, snapshotFile({ clusterId, index, term: 1, membership }, state))
+    writeFile(journal, fileName, encodeSnapshot({ clusterId, index, term: 1, membership }, state))
     const mark = wal.encode({ snapshot: { index, term: 1, fileName } })
     journal.append(mark.bytes, mark.sequence)
   }
@@ -123,7 +123,7 @@ const startOverKeys = (): Promise<Figure[]> =>
     collect()
     const after = process.memoryUsage()
     const bytes = after.heapUsed + after.arrayBuffers - before.heapUsed - before.arrayBuffers
-    const { pieces, fileName, log } = restoredMember(clusterId, [member], member, state)
+    const { pieces, fileName, log } = createRestoredMember(clusterId, [member], member, state)
     const journal = journalOf(dataDir)
     const fileBytes = writeFile(journal, fileName, pieces)
     journal.append(log.bytes, log.sequence)

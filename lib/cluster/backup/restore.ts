@@ -6,7 +6,7 @@ import * as path from 'node:path'
 import { nanoid } from 'nanoid'
 import { upgradeRefusal } from '../../kubernetes/gates/index.js'
 import { Journal, markFileOf, syncedBytes } from '../../runtime/threads/index.js'
-import { isSnapshotFault, readParts, restoredMember, type SnapshotContent } from '../../store/member/index.js'
+import { createRestoredMember, isSnapshotError, readSnapshotChunks, type SnapshotContent } from '../../store/member/index.js'
 import { holdDataDir, writeFacts } from '../data-dir.js'
 import { foundersOf } from '../stored-cluster.js'
 import { factsOf, partBytes, partsOf } from './snapshot-file.js'
@@ -17,8 +17,8 @@ export async function restoreBackup(file: string, dataDir: string, stores: numbe
   const taken = ['cluster.json', 'disks', 'marks'].find(name => fs.existsSync(path.join(dataDir, name)))
   if (taken !== undefined) throw new Error(`${dataDir} already holds a cluster (${taken}): choose a new or empty directory`)
   if (!fs.statSync(file).isFile()) throw new Error(`${file} is not a backup from \`kabuki store save\``)
-  const content = readParts(partsOf(file))
-  if (isSnapshotFault(content)) throw new Error(`${file} cannot be restored: ${content.reason}`)
+  const content = readSnapshotChunks(partsOf(file))
+  if (isSnapshotError(content)) throw new Error(`${file} cannot be restored: ${content.reason}`)
   const { clusterId: from, revision, keys, kubernetesVersion } = factsOf(content)
   const refusal = upgradeRefusal(kubernetesVersion, kubernetesVersion)
   if (refusal !== undefined) throw new Error(`${file} ${refusal}`)
@@ -27,7 +27,7 @@ export async function restoreBackup(file: string, dataDir: string, stores: numbe
   const clusterId = nanoid(12)
   const members = foundersOf(stores)
   for (const member of members) {
-    writeMember(dataDir, member, restoredMember(clusterId, members, member, content.mvcc))
+    writeMember(dataDir, member, createRestoredMember(clusterId, members, member, content.mvcc))
     onProgress(`wrote ${member}`)
   }
   const addresses = addressesOf(content.mvcc)
@@ -37,7 +37,7 @@ export async function restoreBackup(file: string, dataDir: string, stores: numbe
   return { dataDir: path.resolve(dataDir), clusterId, stores, revision, keys, from, kubernetesVersion }
 }
 
-function writeMember(dataDir: string, member: string, { fileName, pieces, log }: ReturnType<typeof restoredMember>): void {
+function writeMember(dataDir: string, member: string, { fileName, pieces, log }: ReturnType<typeof createRestoredMember>): void {
   const journal = new Journal(path.join(dataDir, 'disks', member), new SharedArrayBuffer(syncedBytes), markFileOf(dataDir, member))
   journal.beginFile(fileName)
   let offset = 0

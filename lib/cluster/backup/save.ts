@@ -7,12 +7,12 @@ import { callControl, controlSocketPath, NotRunning } from '../../io/control/nod
 import { someMark } from '../../runtime/actor/index.js'
 import { markFileOf, readMark } from '../../runtime/threads/index.js'
 import {
-  isSnapshotFault,
-  restoredMember,
+  createRestoredMember,
+  isSnapshotError,
+  readStoppedStore,
   type SnapshotContent,
   SnapshotReader,
-  type StoppedDisk,
-  stateOfStopped
+  type StoppedDisk
 } from '../../store/member/index.js'
 import type { FreshSnapshot, SnapshotPartReply } from '../control/store-snapshot.js'
 import { readStoredCluster } from '../stored-cluster.js'
@@ -85,7 +85,7 @@ async function saveRunning(descriptor: number, { ask, onProgress }: SaveOptions)
     if (bytes.length === 0) throw new Error('the snapshot ends too early')
   }
   const outcome = reader.finish()
-  if (isSnapshotFault(outcome)) throw new Error(`the snapshot is incomplete: ${outcome.reason}`)
+  if (isSnapshotError(outcome)) throw new Error(`the snapshot is incomplete: ${outcome.reason}`)
   return outcome
 }
 
@@ -98,11 +98,11 @@ function saveStopped(descriptor: number, { dataDir, acceptLoss, onProgress }: Sa
       onProgress(`read ${member}`)
     }
   }
-  const { content, loss } = stateOfStopped(facts.id, founders, disks())
+  const { content, loss } = readStoppedStore(facts.id, founders, disks())
   if (content === undefined) throw new Error(`nothing can be saved: ${loss}. Put the files back, or restore an earlier backup`)
   if (loss !== undefined && acceptLoss !== true)
     throw new Error(`${loss}: acknowledged writes may be missing. Put the files back, or save what is left with --accept-loss`)
-  const member = restoredMember(facts.id, content.header.membership.voters, '', content.mvcc)
+  const member = createRestoredMember(facts.id, content.header.membership.voters, '', content.mvcc)
   let offset = 0
   for (const piece of member.pieces) offset += fs.writeSync(descriptor, piece, 0, piece.length, offset)
   return { content, loss }

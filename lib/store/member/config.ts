@@ -1,35 +1,116 @@
-// Life: what each life of a member begins with, whether from its log or from the others.
+// The configuration of a store member, and the timing that derives from it.
 
-import type { Context } from '../../runtime/actor/index.js'
 import { foundedBy, type RaftConfig } from '../raft/index.js'
-import type { WalDamaged, WalIdentity, WalWriterOptions } from '../wal/index.js'
-import type { StoreMemberProtocol } from './protocol.js'
+import type { WalIdentity, WalWriterOptions } from '../wal/index.js'
+import type { MemberContext, PeriodicTimer } from './context.js'
 
-export interface RecoveryArgs {
+export interface MemberConfig {
   readonly clusterId: string
-  /** The founding members, which are the same on every member and never change. The current membership is in the state. */
+  /** The founding members. This list is the same on every member and never changes. Raft has the current membership. */
   readonly members: readonly string[]
-  /** Those that had saved something when the cluster was started. None of them is new, whatever its disk says. */
+  /**
+   * The members that had saved data when the cluster was started. If one of them finds its disk empty, it has lost
+   * data.
+   */
   readonly knownMembers?: readonly string[]
-  readonly raft: Omit<RaftConfig, 'random' | 'membership'>
+  /** The cluster's supervisor, which starts the stores of added members and stops the stores of removed ones. */
+  readonly supervisor?: string
+  /** The actors that are started and stopped with each member, on its machine. */
+  readonly beside?: readonly SidecarActor[]
+  readonly tickMs?: number
+  readonly raft?: Partial<Omit<RaftConfig, 'random' | 'membership'>>
+  /**
+   * Serves linearizable reads without a round of heartbeats while the leader's lease lasts. All members must use the
+   * same setting and share one clock (see lib/store/raft/config.ts).
+   */
+  readonly leaseReads?: boolean
   readonly segmentBytesMax?: number
-  /** What is set aside on the disk for the log to grow. */
+  /** The size of the disk reserve, which is the space that is set aside for the log to grow. */
   readonly roomBytes?: number
+  readonly snapshots?: Partial<SnapshotLimits>
+  readonly txnBytesMax?: number
+  /** How much the store may hold (see kv/quota.ts). */
+  readonly quotaBytes?: number
+  /**
+   * At this interval the leader compacts the history that is older than one interval, as kube-apiserver makes etcd do.
+   */
+  readonly compactEveryMs?: number
+  /** The size limit for the values in the history. Above it, the leader compacts all but the newest quarter. */
+  readonly historyBytesMax?: number
+  /**
+   * How often the remaining time of leases is written to the log, so that a new leader does not restart them in full.
+   */
+  readonly leaseCheckpointEveryMs?: number
+  readonly watchProgressEveryMs?: number
+  /** How often the leader compares the hashes of all members. */
+  readonly corruptionCheckEveryMs?: number
 }
 
-export const diskTimeoutMs = 60_000
+/** An actor that runs in the thread of each member, with the same arguments everywhere (docs/reference/etcd.md). */
+interface SidecarActor {
+  readonly actor: string
+  readonly args: unknown
+}
 
-export const optionsOf = ({ segmentBytesMax }: RecoveryArgs, identity: WalIdentity): WalWriterOptions =>
+/** Limits on how much is applied between two snapshots while the state is small. */
+export interface SnapshotLimits {
+  readonly entriesMax: number
+  readonly bytesMax: number
+}
+
+/** The timeout of a request to the disk. */
+export const diskTimeoutMs = 60_000
+export const compactEveryMsDefault = 5 * 60_000
+/** The default of etcd's --experimental-watch-progress-notify-interval. */
+const progressEveryMsDefault = 10 * 60_000
+const corruptionCheckEveryMsDefault = 10 * 60_000
+/** With ticks of 10 ms and heartbeats as frequent as etcd's, an idle store would use a quarter of a core. */
+const tickMsDefault = 50
+
+/**
+ * These replace the Raft library's defaults, which assume ticks of 10 ms. The election timeout spans two heartbeats.
+ * Rarer heartbeats would cost less, but would cause elections on a busy machine.
+ */
+const raftDefaults = {
+  heartbeatTicks: 4,
+  electionTicks: 9,
+  electionJitterTicks: 4,
+  retryTicks: 2,
+  hintJitterTicksMax: 1,
+  snapshotTicksMax: 200,
+  tailBytesMax: 8 << 20
+}
+
+/**
+ * The leader's lease lasts for this share of the election timeout less one tick, so clock rates may differ by a
+ * quarter.
+ */
+const leaderLeaseShare = 0.75
+
+export const tickMsOf = (config: MemberConfig): number => config.tickMs ?? tickMsDefault
+
+/** Returns the election timeout with the largest jitter. */
+export function electionTimeoutMsOf(config: MemberConfig): number {
+  const { electionTicks, electionJitterTicks } = { ...raftDefaults, ...config.raft }
+  return (electionTicks + electionJitterTicks) * tickMsOf(config)
+}
+
+export function raftConfigOf(ctx: MemberContext, config: MemberConfig): RaftConfig {
+  const raft = { ...raftDefaults, ...config.raft, id: ctx.self, membership: foundedBy(config.members), random: ctx.random }
+  if (config.leaseReads !== true) return raft
+  const leaseMs = leaderLeaseShare * (raft.electionTicks - 1) * tickMsOf(config)
+  return { ...raft, leaseReads: { nowMs: () => ctx.nowMs, leaseMs, clocksAgree: () => ctx.clocksAgree } }
+}
+
+export const walOptionsOf = ({ segmentBytesMax }: MemberConfig, identity: WalIdentity): WalWriterOptions =>
   segmentBytesMax === undefined ? identity : { ...identity, segmentBytesMax }
 
-export const raftConfigOf = (ctx: Context<StoreMemberProtocol, any>, { raft, members }: RecoveryArgs): RaftConfig => ({
-  ...raft,
-  membership: foundedBy(members),
-  random: ctx.random
-})
-
-export const lossOf = ({ reason }: WalDamaged): string => (reason.startsWith('the log ') ? reason : `the log is damaged (${reason})`)
-
-/** No other life of any member proposes under this name. */
-export const lifeOf = (ctx: Context<StoreMemberProtocol, any>): string =>
-  `${ctx.self} ${Math.floor(ctx.random() * 2 ** 32).toString(36)}${ctx.life.toString(36)}`
+/** Sets the timer to fire once, after its configured interval. */
+export function schedulePeriodic(ctx: MemberContext, config: MemberConfig, timer: PeriodicTimer): void {
+  const intervalsMs = {
+    compact: config.compactEveryMs ?? compactEveryMsDefault,
+    progress: config.watchProgressEveryMs ?? progressEveryMsDefault,
+    corruption: config.corruptionCheckEveryMs ?? corruptionCheckEveryMsDefault
+  }
+  ctx.timer(timer, 'real', intervalsMs[timer])
+}

@@ -1,77 +1,110 @@
-// The whole protocol of a member: what clients ask, and what members ask of each other.
+// The messages that a store member accepts. `StoreProtocol` has the requests of ordinary clients. This file adds those
+// of other members, of the etcd gateway and of administrators.
 
 import type { Stream } from '../../runtime/actor/index.js'
-import type { AuthChange } from '../auth/index.js'
+import type { AuthChange, Caller } from '../auth/index.js'
+import type { Command } from '../mvcc/index.js'
 import type { Decided, Message } from '../raft/index.js'
-import type { StoreAlarm, StoreAlarmRequest, StoreAsked, StoreAuthAnswer, StoreLease, StoreProtocol, StoreToken } from '../storage/index.js'
-import type { Need } from './auth/access-control.js'
-import type { CommandAnswer } from './kv/conversions.js'
-import type { Proposal } from './kv/writes.js'
-import type { StoreStanding, StoreStatus } from './maintenance/status-reporter.js'
-import type { MembersRequest, StoreMembers, StoreReplacement } from './membership/membership-service.js'
-import type { Replacement } from './membership/replacement.js'
-import type { SnapshotPart } from './snapshots/sender.js'
+import type {
+  StoreAlarm,
+  StoreAlarmRequest,
+  StoreAsked,
+  StoreAuthAnswer,
+  StoreLease,
+  StoreLeaseGrant,
+  StoreProtocol,
+  StoreToken,
+  StoreTxnAnswer
+} from '../storage/index.js'
+import type { Replacement, ReplacementStep } from './membership/replacement.js'
 
 export interface StoreMemberProtocol extends StoreProtocol {
+  // Replication and elections
+
   raft(batch: { readonly messages: readonly Message[] }): void
-  /** Its election timeout ends now. The playground says so; a leader or a learner has none, and does nothing. */
+  /** Ends the member's election timeout at once. The playground sends this. A leader or a learner ignores it. */
   timeOut(): void
-  /** The snapshot that this member was to give could not be kept, or not be had: it may be named again. */
-  snapshotFailed(): void
-  /** The snapshot file at that index has a bad checksum: this member is to write another. */
-  snapshotDamaged(file: { readonly index: number }): void
   /**
-   * The bytes of a snapshot file from `offset` on. At offset 0: of the newest, if that is not older than `index`; else of the one
-   * at that index. Refused `no snapshot` if there is none.
+   * Returns the member's term, or null if it has lost its data. A starting member uses this to see whether its peers
+   * are up.
    */
-  snapshotPart(request: { readonly index: number; readonly offset: number } & StoreAsked): SnapshotPart
-  /** Linearizable: a snapshot file is there with all that was answered before this was asked. */
-  freshSnapshot(request?: StoreAsked): { readonly index: number }
-  /** Whether its disk has room for writes. */
-  hasRoom(): boolean
-  /** Its disk may have filled up: it asks for room now, and not only when half of what it has is used. */
-  checkRoom(): void
-  /** A member's disk is full, said again and again while it is so; or is not any more, said once. */
-  roomFound(room: { readonly isFull: boolean }): void
-  /** A write passed on by a member that does not lead; never passed on again. */
-  propose(proposal: Proposal): CommandAnswer
-  /** keepAliveLease and lease, passed on to the leader. `user`: who asks; empty: somebody unknown; absent: none of outside. */
-  renewLease(lease: { readonly id: number; readonly user?: string }): { readonly ttlSeconds: number; readonly revision: number }
-  describeLease(query: { readonly id: number; readonly keys?: boolean; readonly user?: string }): StoreLease
-  /** A change of users or roles in which there is no password any more, by the member that hashed it, of itself; or a login. */
-  changeAuth(request: { readonly change: AuthChange } & StoreAsked): StoreAuthAnswer | StoreToken
-  /** Whether that caller is what is needed: for who asks for others. The revision of this member. */
-  admit(request: { readonly need: Need } & StoreAsked): { readonly revision: number }
-  /** alarms, to get them, passed on to the leader. */
-  listAlarms(of: Pick<StoreAlarmRequest, 'member' | 'alarm'>): { readonly alarms: readonly StoreAlarm[]; readonly revision: number }
-  /** This member's term: whether it has company, asks who begins. Null of a member that lost its past. */
   currentTerm(): { readonly term: number | null }
-  /** Whether who is at this address now leads in that term. */
-  leads(of: { readonly term: number }): { readonly leads: boolean }
-  /** All members, as the leader sees them. Linearizable. */
+  /** Returns whether the incarnation that runs at this address is the leader of the given term. */
+  leads(query: { readonly term: number }): { readonly leads: boolean }
+  /** Only the leader accepts this request. It responds once the other member leads. */
+  transferLeadership(request: { readonly to: string } & StoreAsked): object
+
+  // Followers forward these requests to the leader. They are never forwarded a second time.
+
+  propose(proposal: Proposal): CommandResponse
+  /** The forwarded form of `keepAliveLease`. */
+  renewLease(lease: { readonly id: number } & ForwardedUser): { readonly ttlSeconds: number; readonly revision: number }
+  /** The forwarded form of `lease`. */
+  describeLease(query: { readonly id: number; readonly keys?: boolean } & ForwardedUser): StoreLease
+  /** The forwarded form of `alarms` with the action `get`. */
+  listAlarms(filter: AlarmFilter): { readonly alarms: readonly StoreAlarm[]; readonly revision: number }
+  decideMembers(request: MembershipRequest): StoreMembers
+
+  // Users and roles
+
+  /**
+   * Proposes a login or a change of users. A member sends this to itself after it has verified or hashed the password.
+   */
+  changeAuth(request: { readonly change: AuthChange } & StoreAsked): StoreAuthAnswer | StoreToken
+  /** Checks a caller's access for an actor that works on the caller's behalf. Returns this member's revision. */
+  admit(request: { readonly need: RequiredAccess } & StoreAsked): { readonly revision: number }
+
+  // Snapshots
+
+  /**
+   * Returns a chunk of the snapshot file at `index`, starting at `offset`. At offset 0, a newer snapshot is used if
+   * there is one. The request is rejected with `no snapshot` if the file does not exist.
+   */
+  snapshotPart(request: { readonly index: number; readonly offset: number } & StoreAsked): SnapshotChunk
+  /** Responds once a snapshot file contains every write that was acknowledged before this request. */
+  freshSnapshot(request?: StoreAsked): { readonly index: number }
+  /** Reports that the sender could not fetch or store this member's snapshot, so Raft may offer it again. */
+  snapshotFailed(): void
+  /** Reports that this member's snapshot file at `index` has a bad checksum, so it must write another. */
+  snapshotDamaged(file: { readonly index: number }): void
+
+  // Membership
+
+  /** Lists all members as the leader sees them. The read is linearizable. */
   members(request?: StoreAsked): StoreMembers
   addMember(member: { readonly address: string; readonly isLearner: boolean } & StoreAsked): StoreMembers
   removeMember(member: { readonly address: string } & StoreAsked): StoreMembers
   promoteMember(member: { readonly address: string } & StoreAsked): StoreMembers
   /**
-   * Some come and others go, at once. It takes the next step, or says what it waits for; to be asked again until it is `replaced`. Asking
-   * again does no harm, whatever became of it before.
+   * Takes the next step in adding and removing several members at once, or reports what it waits for. The client
+   * repeats the request until the step is `replaced`. Repeating it is always safe.
    */
-  replaceMembers(wish: Replacement & StoreAsked): StoreReplacement
-  /** One of the five above, passed on by a member that does not lead; never passed on again. */
-  decideMembers(asked: { readonly request: MembersRequest; readonly body: unknown }): StoreMembers
-  /** Only the leader accepts this. It responds once the other member leads. */
-  transferLeadership(to: { readonly to: string } & StoreAsked): object
-  /** That member was removed, with that entry or one before: it is to pass that on, and to stop. */
-  removed(by: { readonly decided: Decided }): void
-  /** By a member that leaves: that entry is committed, which may be that nobody else knows. */
+  replaceMembers(replacement: Replacement & StoreAsked): StoreReplacement
+  /**
+   * Reports that the given committed entry, or an earlier one, removed the receiver. The receiver informs its peers and
+   * stops.
+   */
+  removed(notice: { readonly decided: Decided }): void
+  /** Reports that an entry is committed. A leaving member sends this, because it may be the only one that knows. */
   decided(entry: Decided): void
   /**
-   * By a member that lost its past, of the leader, or of who may know it: it is a learner from then on, and begins with the leader's snapshot at that index or
-   * later, which has that in it.
+   * A member that has lost its data sends this. The leader demotes it to a learner, which must start from the leader's
+   * snapshot at `index` or later. A follower responds with the leader's address.
    */
   rejoin(): { readonly index: number; readonly leaderTerm: number } | { readonly askInstead: string }
-  /** A part of this member's log from that index on, for who compares logs: no entry itself, only the hash of its kind and bytes. */
+
+  // Disk space
+
+  /** Returns whether the member's disk has space for writes. */
+  hasRoom(): boolean
+  /** Makes the member refill its disk reserve at once, so that it notices if the disk has filled up. */
+  checkRoom(): void
+  /** Reports the state of the sender's disk: repeatedly while it is full, and once when it has space again. */
+  roomFound(report: { readonly isFull: boolean }): void
+
+  // Maintenance
+
+  /** Returns some log entries from `index` on, for comparing logs. Each has a hash in place of its kind and bytes. */
   log(from: { readonly index: number }): {
     readonly term: number
     readonly isLeader: boolean
@@ -79,8 +112,94 @@ export interface StoreMemberProtocol extends StoreProtocol {
     readonly lastIndex: number
     readonly entries: readonly { readonly index: number; readonly term: number; readonly hash: number }[]
   }
-  /** This member's view, at once; refused while it recovers. */
+  /** Returns this member's own view at once. The request is rejected during recovery. */
   status(request?: StoreAsked): StoreStatus
-  /** As it is, and again whenever the term or the leader is another. */
-  standing(): Stream<StoreStanding>
+  /** Streams the current leadership status, and then every change of it. */
+  standing(): Stream<LeadershipStatus>
+}
+
+/** A command on its way to the leader. `by` is the caller, as authenticated by the member that received the request. */
+export type Proposal = Command & { readonly by?: Caller; readonly mayUseReserve?: boolean }
+
+/** The response to a client's command. The type of the command determines the variant. */
+export type CommandResponse =
+  | StoreTxnAnswer
+  | StoreLeaseGrant
+  | { readonly alarms: readonly StoreAlarm[]; readonly revision: number }
+  | StoreAuthAnswer
+  | StoreToken
+  | { readonly revision: number }
+
+/** Identifies a caller by name, because the leader may not know the caller's token. */
+export interface ForwardedUser {
+  /** This is empty for an anonymous client, and absent for one of kabuki's own actors. */
+  readonly user?: string
+}
+
+/** A request may require any authenticated user, the root role, or permission to read a range of keys. */
+export type RequiredAccess = 'user' | 'root' | { readonly key: string; readonly end?: string | undefined }
+
+export type AlarmFilter = Pick<StoreAlarmRequest, 'member' | 'alarm'>
+
+export interface SnapshotChunk {
+  /** The snapshot's log index. */
+  readonly index: number
+  readonly fileBytes: number
+  readonly bytes: Uint8Array
+}
+
+export type MembershipRequest =
+  | { readonly request: 'members'; readonly body: undefined }
+  | { readonly request: 'addMember'; readonly body: { readonly address: string; readonly isLearner: boolean } }
+  | { readonly request: 'removeMember' | 'promoteMember'; readonly body: { readonly address: string } }
+  | { readonly request: 'replaceMembers'; readonly body: Replacement }
+
+export interface StoreMember {
+  readonly address: string
+  readonly isLearner: boolean
+  /** Whether the current leader has received a message from this member. */
+  readonly isStarted: boolean
+  /** This is set for a replaced member, which still votes during the short time of joint consensus. */
+  readonly isLeaving?: true
+}
+
+export interface StoreMembers {
+  readonly members: readonly StoreMember[]
+  /** The addresses of removed members, which can never be used again. */
+  readonly removed: readonly string[]
+  readonly revision: number
+}
+
+/** The progress of a `replaceMembers` request. */
+export interface StoreReplacement extends StoreMembers {
+  readonly step: ReplacementStep
+  /** The new members that are not voters yet, with how many entries each has and how many the leader has. */
+  readonly learning: readonly { readonly address: string; readonly has: number; readonly of: number }[]
+}
+
+export interface StoreStatus {
+  readonly address: string
+  readonly leader: string | null
+  readonly term: number
+  /** The highest index that this member knows to be committed. */
+  readonly raftIndex: number
+  readonly appliedIndex: number
+  readonly revision: number
+  readonly compactRevision: number
+  /** The size of all readable versions. The state is held in memory, with no unused space. */
+  readonly dbBytes: number
+  readonly dbBytesInUse: number
+  readonly isLearner: boolean
+  /**
+   * The raised alarms, and NOSPACE for each full disk. The leader knows about all disks, and a follower about its own.
+   */
+  readonly alarms: readonly StoreAlarm[]
+  readonly errors: readonly string[]
+}
+
+/** The member's view of the leadership. The etcd gateway needs it for the header of every response. */
+export interface LeadershipStatus {
+  readonly term: number
+  readonly leader: string | null
+  readonly isLearner: boolean
 }

@@ -3,7 +3,7 @@
 import { type StoreArgs, store } from '../../../actors/store.js'
 import { Cell, type Effect, type Envelope } from '../../../lib/runtime/actor/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
-import { snapshotFile } from '../../../lib/store/member/index.js'
+import { encodeSnapshot } from '../../../lib/store/member/index.js'
 import { Mvcc } from '../../../lib/store/mvcc/index.js'
 import { foundedBy, type Membership, type Message } from '../../../lib/store/raft/index.js'
 import type { StoreOp } from '../../../lib/store/storage/index.js'
@@ -264,7 +264,7 @@ export function acknowledge(bench: Bench): void {
 
 /** A disk with the snapshot of an empty state. */
 export function snapshotOf(voters: readonly string[], index: number, term: number, more: Partial<Membership> = {}): BenchDisk {
-  const pieces = [...snapshotFile({ clusterId: 'c', index, term, membership: { ...foundedBy(voters), ...more } }, new Mvcc())]
+  const pieces = [...encodeSnapshot({ clusterId: 'c', index, term, membership: { ...foundedBy(voters), ...more } }, new Mvcc())]
   const disk = new BenchDisk()
   disk.files.set(`snapshot-${String(index).padStart(16, '0')}`, new Uint8Array(Buffer.concat(pieces)))
   return disk

@@ -2,12 +2,9 @@
 
 import t from 'tap'
 import {
-  addNewsForReader,
-  busyNewsDelayMs,
-  holdNews,
-  newsDelayMs,
-  noNews,
-  takeNews
+  busyNotificationDelayMs,
+  CommitNotifications,
+  notificationDelayMs
 } from '../../../lib/store/member/consensus/commit-notifications.js'
 import type { Message } from '../../../lib/store/raft/index.js'
 
@@ -17,20 +14,20 @@ const append = (to: string): Message => ({ type: 'append', from: 'a', to, term: 
 
 /** A leader's news, and the timer it set: when it fires, if it is set. */
 function leader() {
-  const replica = { news: noNews() }
+  const notifications = new CommitNotifications()
   const timers: number[] = []
   const ctx = { nowMs: 100, timer: (_name: string, _clock: string, delayMs: number) => timers.push(ctx.nowMs + delayMs) }
   return {
-    replica,
+    notifications,
     timers,
     tell: (message: Message, atMs = ctx.nowMs) => {
       ctx.nowMs = atMs
-      return holdNews(ctx as never, replica as never, message)
+      return notifications.hold(ctx, message)
     },
     /** What leaves when the timer fires that was set last. */
     fire: () => {
       ctx.nowMs = timers.at(-1) as number
-      return takeNews(ctx as never, replica as never).map(({ to, commit }: any) => `${to} ${commit}`)
+      return notifications.takeDue(ctx).map(({ to, commit }: any) => `${to} ${commit}`)
     }
   }
 }
@@ -39,11 +36,11 @@ t.test('what nothing follows leaves when the timer fires, and the timer rests', 
   const { timers, tell, fire } = leader()
   t.ok(tell(news('b', 1)))
   t.ok(tell(news('c', 1)))
-  t.strictSame(timers, [100 + newsDelayMs])
+  t.strictSame(timers, [100 + notificationDelayMs])
   t.strictSame(fire(), ['b 1', 'c 1'])
   t.equal(timers.length, 1)
   t.ok(tell(news('b', 2)))
-  t.strictSame(timers.slice(1), [100 + 2 * newsDelayMs], 'it is set again')
+  t.strictSame(timers.slice(1), [100 + 2 * notificationDelayMs], 'it is set again')
 })
 
 t.test('each waits for its time', async t => {
@@ -51,7 +48,7 @@ t.test('each waits for its time', async t => {
   tell(news('b', 1), 100)
   tell(news('c', 1), 102)
   t.strictSame(fire(), ['b 1'])
-  t.strictSame(timers, [100 + newsDelayMs, 102 + newsDelayMs])
+  t.strictSame(timers, [100 + notificationDelayMs, 102 + notificationDelayMs])
   t.strictSame(fire(), ['c 1'])
 })
 
@@ -78,22 +75,22 @@ t.test('an append or a heartbeat says it, to whom it goes, and is not held', asy
 })
 
 t.test('after an entry of several writes it waits longer, but not for a lone write that follows', async t => {
-  const { replica, timers, tell, fire } = leader()
-  replica.news.isBusy = true
+  const { notifications, timers, tell, fire } = leader()
+  notifications.adaptDelay(2)
   tell(news('b', 1), 100)
-  replica.news.isBusy = false
+  notifications.adaptDelay(1)
   tell(news('b', 2), 101)
-  t.strictSame(timers, [100 + busyNewsDelayMs, 101 + newsDelayMs])
+  t.strictSame(timers, [100 + busyNotificationDelayMs, 101 + notificationDelayMs])
   t.strictSame(fire(), ['b 2'])
 })
 
 t.test('it goes along with the answer to a read, to who reads', async t => {
-  const { replica, tell, fire } = leader()
+  const { notifications, tell, fire } = leader()
   tell(news('b', 1))
   tell(news('c', 1))
   const answer: Message = { type: 'readIndexResponse', from: 'a', to: 'b', term: 1, batch: 1, index: 1 }
   const sent: Message[] = [answer]
-  addNewsForReader(replica as never, sent)
+  notifications.attachToReadResponse(sent)
   t.strictSame(sent, [answer, news('b', 1)])
   t.strictSame(fire(), ['c 1'])
 })

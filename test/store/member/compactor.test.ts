@@ -34,20 +34,16 @@ for (const { title, writes, stepMs, args, kept } of cases)
 
 t.test('a compaction that falls into an election is made by the next leader, once', async t => {
   const proposed: object[] = []
-  const replica: any = {
-    mvcc: { revision: 7, compactRevision: 0, keyspace: { logBytes: 0 } },
-    raft: { isLeader: false, term: 1 },
-    quota: { bytesMax: 0 },
-    commands: { add: (_, command) => proposed.push(command) },
-    pending: new Map()
-  }
-  const compactor = new Compactor({})
-  compactor.compactOld(replica)
-  replica.mvcc.revision = 9
-  compactor.compactOld(replica)
+  const mvcc = { revision: 7, compactRevision: 0, keyspace: { logBytes: 0 } }
+  const raft = { isLeader: false, term: 1 }
+  const proposals = { enqueueInternal: (command: object) => proposed.push(command) }
+  const compactor = new Compactor({ config: {}, raft, stateMachine: { mvcc }, quota: { bytesMax: 0 }, proposals } as any)
+  compactor.compactOld()
+  mvcc.revision = 9
+  compactor.compactOld()
   t.strictSame(proposed, [])
-  replica.raft = { isLeader: true, term: 2 }
-  compactor.compactExcess(replica, 0)
-  compactor.compactExcess(replica, 0)
+  Object.assign(raft, { isLeader: true, term: 2 })
+  compactor.compactExcess(0)
+  compactor.compactExcess(0)
   t.strictSame(proposed, [{ type: 'compact', revision: 7 }])
 })

@@ -3,13 +3,13 @@
 import t from 'tap'
 import { crc32c } from '../../../lib/runtime/std/index.js'
 import {
-  isSnapshotFault,
+  encodeSnapshot,
+  isSnapshotError,
   readSnapshot,
   type SnapshotContent,
-  type SnapshotFault,
+  type SnapshotError,
   type SnapshotHeader,
-  SnapshotReader,
-  snapshotFile
+  SnapshotReader
 } from '../../../lib/store/member/index.js'
 import { hashOf, Mvcc } from '../../../lib/store/mvcc/index.js'
 import type { Membership, Message } from '../../../lib/store/raft/index.js'
@@ -31,9 +31,9 @@ function filled(keys: number, valueBytes: number, from = 0): Mvcc {
   return mvcc
 }
 
-const fileOf = (mvcc: Mvcc): Uint8Array => Buffer.concat([...snapshotFile(header, mvcc)])
+const fileOf = (mvcc: Mvcc): Uint8Array => Buffer.concat([...encodeSnapshot(header, mvcc)])
 
-function readInParts(bytes: Uint8Array, partBytes: number): SnapshotContent | SnapshotFault {
+function readInParts(bytes: Uint8Array, partBytes: number): SnapshotContent | SnapshotError {
   const reader = new SnapshotReader()
   for (let at = 0; at < bytes.length; at += partBytes) {
     const fault = reader.add(bytes.subarray(at, at + partBytes))
@@ -48,7 +48,7 @@ t.test('a snapshot file is read in parts of any size, and says what it is of', a
   t.equal(bytes.length % 512, 0, 'what etcdctl takes for a file with its checksum behind it')
   for (const partBytes of [1 << 30, 1 << 20, 65_536, 1000]) {
     const content = readInParts(bytes, partBytes)
-    if (isSnapshotFault(content)) return t.fail(content.reason)
+    if (isSnapshotError(content)) return t.fail(content.reason)
     t.strictSame(content.header, header)
     t.strictSame(hashOf(content.mvcc), hashOf(mvcc))
     t.ok(Buffer.from(fileOf(content.mvcc)).equals(Buffer.from(bytes)), 'byte for byte')
@@ -60,30 +60,30 @@ t.test('a snapshot file that was changed, cut short, lengthened or mixed with an
   for (let at = 0; at < bytes.length; at++) {
     const changed = Uint8Array.from(bytes, (byte, i) => (i === at ? byte ^ (1 << (at % 8)) : byte))
     const outcome = readSnapshot(changed)
-    if (!isSnapshotFault(outcome) || outcome.fault !== 'damaged') return t.fail(`byte ${at} changed`, { outcome })
-    if (!isSnapshotFault(readSnapshot(bytes.subarray(0, at)))) return t.fail(`cut at ${at}`)
+    if (!isSnapshotError(outcome) || outcome.problem !== 'damaged') return t.fail(`byte ${at} changed`, { outcome })
+    if (!isSnapshotError(readSnapshot(bytes.subarray(0, at)))) return t.fail(`cut at ${at}`)
   }
-  t.hasStrict(readSnapshot(Buffer.concat([bytes, bytes])), { fault: 'damaged' }, 'twice')
-  const old = [...snapshotFile(header, filled(300, 10_000))]
-  const later = [...snapshotFile(header, filled(300, 10_000, 1))]
+  t.hasStrict(readSnapshot(Buffer.concat([bytes, bytes])), { problem: 'damaged' }, 'twice')
+  const old = [...encodeSnapshot(header, filled(300, 10_000))]
+  const later = [...encodeSnapshot(header, filled(300, 10_000, 1))]
   t.ok(old.length > 6 && old.length === later.length)
   for (let at = 1; at < old.length - 1; at++) {
     const mixed = old.with(at, later[at] as Uint8Array)
     const differs = !Buffer.from(old[at] as Uint8Array).equals(Buffer.from(later[at] as Uint8Array))
-    if (isSnapshotFault(readSnapshot(Buffer.concat(mixed))) !== differs) return t.fail(`chunk ${at} of a later state`)
+    if (isSnapshotError(readSnapshot(Buffer.concat(mixed))) !== differs) return t.fail(`chunk ${at} of a later state`)
   }
   const swapped = old.with(4, old[5] as Uint8Array).with(5, old[4] as Uint8Array)
-  t.match(readSnapshot(Buffer.concat(swapped)), { fault: 'damaged', reason: /in their order/ })
-  t.hasStrict(readSnapshot(Buffer.concat(old.toSpliced(4, 1))), { fault: 'damaged' })
+  t.match(readSnapshot(Buffer.concat(swapped)), { problem: 'damaged', reason: /in their order/ })
+  t.hasStrict(readSnapshot(Buffer.concat(old.toSpliced(4, 1))), { problem: 'damaged' })
 })
 
 t.test('a snapshot file of a later program is told from a damaged one', async t => {
   const bytes = Uint8Array.from(fileOf(filled(3, 20)))
   const view = new DataView(bytes.buffer)
   view.setUint32(8, 4, true)
-  t.hasStrict(readSnapshot(bytes), { fault: 'damaged' }, 'a version nobody wrote')
+  t.hasStrict(readSnapshot(bytes), { problem: 'damaged' }, 'a version nobody wrote')
   view.setUint32(12, crc32c(bytes, 0, 12), true)
-  t.match(readSnapshot(bytes), { fault: 'newer', reason: /format version 4.*use the kabuki that wrote it, or a later one/ })
+  t.match(readSnapshot(bytes), { problem: 'newer', reason: /format version 4.*use the kabuki that wrote it, or a later one/ })
 })
 
 t.test('files of each version before are read', async t => {
@@ -91,7 +91,7 @@ t.test('files of each version before are read', async t => {
   const headerOf = (of: Partial<Membership>) => ({ ...header, clusterId: 'c', index: 7, term: 2, membership: { ...membership, ...of } })
   const beginnings = {
     1: '6b6162756b69534e0100000003c56081190000006069b10cc80702016302036d2f61036d2f6401036d2f6501036d2f7a00',
-    3: Buffer.concat([...snapshotFile(headerOf({}), new Mvcc())])
+    3: Buffer.concat([...encodeSnapshot(headerOf({}), new Mvcc())])
       .subarray(0, 51)
       .toString('hex')
   }
@@ -101,7 +101,7 @@ t.test('files of each version before are read', async t => {
     t.strictSame(reader.header, headerOf({}), version)
   }
   for (const of of [{ outgoing: ['m/a', 'm/b'] }, { outgoing: ['m/a', 'm/b'], learnersNext: ['m/b'], returning: ['m/e'] }]) {
-    t.hasStrict(readSnapshot(Buffer.concat([...snapshotFile(headerOf(of), new Mvcc())])), { header: headerOf(of) })
+    t.hasStrict(readSnapshot(Buffer.concat([...encodeSnapshot(headerOf(of), new Mvcc())])), { header: headerOf(of) })
   }
 })
 
@@ -202,7 +202,7 @@ t.test('a snapshot that is gone, damaged, mixed or of another cluster is not ins
   later.member.write('key-0', 'x'.repeat(1 << 20))
   t.ok(snapshotTaken(later.member))
   const [newer] = [...later.disk.files.values()] as [Uint8Array]
-  const foreign = Buffer.concat([...snapshotFile({ ...header, index }, filled(1, 1))])
+  const foreign = Buffer.concat([...encodeSnapshot({ ...header, index }, filled(1, 1))])
   const mixed = Uint8Array.from(file)
   mixed.set(newer.subarray(2 << 20, 3 << 20), 2 << 20)
   const cases: [string, Uint8Array, RegExp][] = [
@@ -237,7 +237,7 @@ t.test('a snapshot that is gone, damaged, mixed or of another cluster is not ins
   member.put('snapshotDamaged', { index: newest }, peers[0], 'tell')
   member.tick(10)
   t.ok(
-    [...member.disk.files.values()].some(bytes => !isSnapshotFault(readSnapshot(bytes))),
+    [...member.disk.files.values()].some(bytes => !isSnapshotError(readSnapshot(bytes))),
     'whose file was damaged writes another'
   )
   t.ok(before > 0)

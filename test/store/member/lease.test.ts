@@ -1,5 +1,5 @@
 import t from 'tap'
-import { corruptOf } from '../../../lib/store/member/index.js'
+import { findCorruptMembers } from '../../../lib/store/member/index.js'
 import { acknowledge, alone, type Bench, leading, peers, self } from './bench.js'
 
 const encoder = new TextEncoder()
@@ -215,5 +215,6 @@ t.test('who is corrupt, by the hashes of those that answered', async t => {
       ['']
     ]
   ]
-  for (const [hashes, members, corrupt] of cases) t.strictSame(corruptOf(new Map(hashes), members), corrupt, JSON.stringify(hashes))
+  for (const [hashes, members, corrupt] of cases)
+    t.strictSame(findCorruptMembers(new Map(hashes), members), corrupt, JSON.stringify(hashes))
 })

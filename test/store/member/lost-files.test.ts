@@ -5,7 +5,7 @@ import { store } from '../../../actors/store.js'
 import { storePorts } from '../../../lib/io/simulated/index.js'
 import { machineOf, type Ref } from '../../../lib/runtime/actor/index.js'
 import { inject, World } from '../../../lib/runtime/sim/index.js'
-import { type StoppedDisk, type StoreMemberProtocol, stateOfStopped } from '../../../lib/store/member/index.js'
+import { readStoppedStore, type StoppedDisk, type StoreMemberProtocol } from '../../../lib/store/member/index.js'
 
 const keys = 12
 const lossesOfAll = ['folder', 'missing', 'cut', 'emptied'] as const
@@ -43,7 +43,7 @@ class Store {
     })
   }
 
-  saved(): ReturnType<typeof stateOfStopped> {
+  saved(): ReturnType<typeof readStoppedStore> {
     const disks = this.members.map((member): [string, StoppedDisk] => {
       const volume = this.world.machine(machineOf(member)).disk.volume(member)
       const segments = volume.recover().map(({ sequence }) => ({ sequence, bytes: volume.segment(sequence) as Uint8Array }))
@@ -52,7 +52,7 @@ class Store {
         { segments, mark: volume.mark, readFile: name => (volume.file(name) === null ? undefined : [volume.file(name) as Uint8Array]) }
       ]
     })
-    return stateOfStopped('c', this.members, disks)
+    return readStoppedStore('c', this.members, disks)
   }
 }
 

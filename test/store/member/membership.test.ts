@@ -179,7 +179,7 @@ t.test('what is to be done next of a replacement, or why it cannot be', async t 
     const view = {
       membership: of,
       saved,
-      has: (address: string) => saved - (behind[address] ?? 0),
+      matchIndex: (address: string) => saved - (behind[address] ?? 0),
       isHealthy: (address: string) => !away.includes(address)
     }
     t.match(planReplacement({ add: come, remove }, view), gives, name)

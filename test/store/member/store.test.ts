@@ -1,5 +1,6 @@
 import t from 'tap'
-import { snapshotDue, snapshotLimits } from '../../../lib/store/member/index.js'
+import { isSnapshotDue, Snapshotter, snapshotLimitsDefault } from '../../../lib/store/member/snapshots/snapshotter.js'
+import { Mvcc } from '../../../lib/store/mvcc/index.js'
 import { acknowledge, alone, Bench, BenchDisk, leading, peers, self } from './bench.js'
 
 const range = { key: 'a', end: 'z' }
@@ -252,11 +253,22 @@ t.test('the larger the state, the longer the log between two snapshots, up to a 
     [2000, 10, 256, true]
   ]
   for (const [stateMiB, entries, logMiB, isDue] of table) {
-    const applied = { index: 500 + entries, snapshotIndex: 500, bytesSinceSnapshot: logMiB * MiB }
-    const replica = { applied, snapshotting: false, mvcc: { keyspace: { bytes: stateMiB * MiB } } } as Parameters<typeof snapshotDue>[0]
-    t.equal(snapshotDue(replica, snapshotLimits), isDue, `a state of ${stateMiB} MiB, ${entries} entries of ${logMiB} MiB`)
-    t.notOk(snapshotDue({ ...replica, snapshotting: true }, snapshotLimits), 'one at a time')
+    const title = `a state of ${stateMiB} MiB, ${entries} entries of ${logMiB} MiB`
+    t.equal(isSnapshotDue(snapshotLimitsDefault, stateMiB * MiB, entries, logMiB * MiB), isDue, title)
   }
+})
+
+t.test('no snapshot starts while another is being written', async t => {
+  const snapshotter = new Snapshotter({
+    config: { clusterId: 'c' },
+    raft: { needsSnapshot: true, snapshotMeta: () => ({ index: 1, term: 1 }) },
+    stateMachine: { mvcc: new Mvcc(), appliedIndex: 0 }
+  } as any)
+  const started: unknown[] = []
+  const ctx: any = { port: () => 'disk', run: (flow: Generator) => started.push(flow.next()) }
+  snapshotter.takeIfDue(ctx)
+  snapshotter.takeIfDue(ctx)
+  t.equal(started.length, 1)
 })
 
 t.test('a large snapshot is of the state at its beginning, and takes several turns, in which the member goes on', async t => {

@@ -2,7 +2,7 @@ import { deepStrictEqual } from 'node:assert'
 import t from 'tap'
 import { Model as CheckerModel } from '../../../lib/proof/check/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
-import { txnOf } from '../../../lib/store/member/index.js'
+import { toTxnCommand } from '../../../lib/store/member/index.js'
 import {
   bytesOfKey,
   type Command,
@@ -119,7 +119,7 @@ t.test('the model of the checker agrees, on nested transactions, sorted ranges, 
     const checker = new CheckerModel()
     for (let step = 0; step < 150; step++) {
       const txn = asStoreTxn(chance.txn(naive))
-      const result = store.apply(txnOf(txn))
+      const result = store.apply(toTxnCommand(txn))
       if (result.type === 'failed') continue // Nothing happened; whether rightly, the other test says.
       if (result.type !== 'txn') return t.fail(result.type)
       done++

@@ -23,13 +23,13 @@ export const authAnimals: readonly Animal[] = [
         'undefined as Failure | undefined'
       ],
       [
-        "  return 'user' in caller ? writeBy(ctx, replica, command, caller) : caller\n",
-        "  if (!('user' in caller)) return caller\n  const wrong = replica.mvcc.auth.isEnabled ? misfitOfCaller(replica.mvcc, caller, command) : undefined\n  return wrong === undefined ? writeBy(ctx, replica, command, caller) : refusalOf(wrong)\n",
+        '    return raft.isLeader ?',
+        '    const { mvcc } = this.#deps.stateMachine\n    const denied = caller !== undefined && mvcc.auth.isEnabled ? misfitOfCaller(mvcc, caller, command) : undefined\n    if (denied !== undefined) return toRejection(denied)\n    return raft.isLeader ?',
         'lib/store/member/kv/writes.ts'
       ],
       [
-        "import { answerOf } from './conversions.js'\n",
-        "import { answerOf, refusalOf } from './conversions.js'\nimport { misfitOfCaller } from '../../mvcc/access.js'\n",
+        'const pendingMax =',
+        "import { toRejection } from './conversions.js'\nimport { misfitOfCaller } from '../../mvcc/access.js'\nconst pendingMax =",
         'lib/store/member/kv/writes.ts'
       ]
     ],
@@ -64,7 +64,7 @@ export const authAnimals: readonly Animal[] = [
     name: 'a token survives another password',
     modelledOn:
       'etcd [authStore.UserChangePassword](https://github.com/etcd-io/etcd/blob/release-3.5/server/auth/store.go): the tokens of a user end with its password',
-    file: 'lib/store/member/auth/responses.ts',
+    file: 'lib/store/member/auth/tokens.ts',
     replace: [["change.type === 'deleteUser' || change.type === 'changePassword'", "change.type === 'deleteUser'"]],
     habitat: 'rights',
     caught: { seeds: 13, of: 20 },
@@ -75,13 +75,11 @@ export const authAnimals: readonly Animal[] = [
     name: 'a linearizable read is judged before it is confirmed',
     modelledOn:
       'etcd [doSerialize](https://github.com/etcd-io/etcd/blob/release-3.5/server/etcdserver/v3_server.go): who asks is looked up after the read was confirmed, and once more after it was done',
-    file: 'lib/store/member/consensus/linearizable-reads.ts',
+    file: 'lib/store/member/kv/key-value-service.ts',
     replace: [
-      ['misfitOfRead(ctx, replica, read.query) ?? rangeAnswer(mvcc, read.query)', 'rangeAnswer(mvcc, read.query)'],
       [
-        "    if (isBehind(replica, ctx.from)) return toLeader(replica, leader => ask(leader, ctx.leftMs, 'range', query))\n",
-        "    if (isBehind(replica, ctx.from)) return toLeader(replica, leader => ask(leader, ctx.leftMs, 'range', query))\n    const early = misfitOfRead(ctx, replica, query)\n    if (early !== undefined) return early\n",
-        'lib/store/member/kv/key-value-service.ts'
+        'reads.confirmKeyRead(ctx, reply => ctx.answer(reply, this.#readLocally(ctx, query)))',
+        'this.#deps.access.checkRead(ctx, query) ?? reads.confirmKeyRead(ctx, reply => ctx.answer(reply, readRange(this.#deps.stateMachine.mvcc, query)))'
       ]
     ],
     habitat: 'rights',

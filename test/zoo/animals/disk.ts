@@ -21,8 +21,8 @@ export const diskAnimals: readonly Animal[] = [
     file: 'lib/store/member/snapshots/snapshotter.ts',
     replace: [
       [
-        '  const failure = yield* writeInParts(',
-        '  saveBatch(ctx, replica, { snapshot: { index, term, fileName } })\n  const failure = yield* writeInParts('
+        '    const failure = yield* writeInChunks(',
+        '    log.save(ctx, { snapshot: { index, term, fileName } })\n    const failure = yield* writeInChunks('
       ]
     ],
     habitat: 'disks',
@@ -43,10 +43,10 @@ export const diskAnimals: readonly Animal[] = [
   {
     name: 'a full disk acknowledges what it does not save',
     modelledOn: fsync,
-    file: 'lib/store/member/disk/disk-reserve.ts',
+    file: 'lib/store/member/consensus/raft-inbox.ts',
     replace: [
-      ['if (room.held.length === 0 && hasRoomFor(room, bytes)) {', 'if (room.isFull || hasRoomFor(room, bytes)) {'],
-      ['  if (!mustSync) return // Only', '  if (!mustSync || replica.room.isFull) return // Only', 'lib/store/member/raft-loop.ts']
+      ['this.#held.length === 0 && reserve.checkSpace(bytes)', 'reserve.isDiskFull || reserve.checkSpace(bytes)'],
+      ['if (!mustSync) return', 'if (!mustSync || this.#deps.reserve.isDiskFull) return', 'lib/store/member/disk/durable-log.ts']
     ],
     habitat: 'fullDisks',
     caught: { seeds: 17, of: 20 },
@@ -57,7 +57,7 @@ export const diskAnimals: readonly Animal[] = [
     name: 'room is not counted as it is used',
     modelledOn: quota,
     file: 'lib/store/member/disk/disk-reserve.ts',
-    replace: [['  room.bytes -= bytes\n', '']],
+    replace: [['    this.#availableBytes -= bytes\n', '']],
     habitat: 'fullDisks',
     caught: { seeds: 18, of: 20 },
     seedsMax: 12,
@@ -68,8 +68,8 @@ export const diskAnimals: readonly Animal[] = [
     modelledOn: alarm,
     file: 'lib/store/member/disk/full-disks.ts',
     replace: [
-      ['    else replica.fullDisks.delete(ctx.from)\n', ''],
-      ['const wordHoldsMs = 5_000', 'const wordHoldsMs = Number.POSITIVE_INFINITY']
+      ['    else this.#reports.delete(member)\n', ''],
+      ['const reportTtlMs = 5_000', 'const reportTtlMs = Number.POSITIVE_INFINITY']
     ],
     habitat: 'manyFullDisks',
     caught: { seeds: 13, of: 20 },

@@ -2,7 +2,7 @@
 
 import type { Animal } from '../animal.js'
 
-const unconfirmed = '  return ((now: any) => ((later: any) => (now(later), later))(ctx.defer()))((later: Later<any>) => {\n'
+const unconfirmed = '((serve, reply = ctx.defer()) => (serve(reply), reply))('
 
 export const leaseAnimals: readonly Animal[] = [
   {
@@ -10,12 +10,7 @@ export const leaseAnimals: readonly Animal[] = [
     modelledOn:
       'etcd [#12528](https://github.com/etcd-io/etcd/issues/12528), a leader that was deposed and does not know goes on with its leases',
     file: 'lib/store/member/leases/lease-service.ts',
-    replace: [
-      [
-        'readonly id: number } & Asker): Later<any> {\n  return confirmed(ctx, replica, later => {\n',
-        `readonly id: number } & Asker): Later<any> {\n${unconfirmed}`
-      ]
-    ],
+    replace: [['reads.confirm(ctx, reply => {', `${unconfirmed}reply => {`]],
     habitat: 'deposedLeases',
     caught: { seeds: 2, of: 20 },
     seedsMax: 50,
@@ -29,10 +24,7 @@ export const leaseAnimals: readonly Animal[] = [
     modelledOn: 'etcd [#17642](https://github.com/etcd-io/etcd/pull/17642), a remaining time told while the leader changed was wrong',
     file: 'lib/store/member/leases/lease-service.ts',
     replace: [
-      [
-        'LeaseQuery & Asker): Later<StoreLease> {\n  return confirmed(ctx, replica, later => {\n',
-        `LeaseQuery & Asker): Later<StoreLease> {\n${unconfirmed}`
-      ]
+      ['reads.confirm(ctx, reply => ctx.answer(reply, this.#readLease(', `${unconfirmed}reply => ctx.answer(reply, this.#readLease(`]
     ],
     habitat: 'deposedLeases',
     caught: { seeds: 7, of: 20 },
@@ -47,8 +39,8 @@ export const leaseAnimals: readonly Animal[] = [
     name: 'a renewal leaves the checkpoint as it was',
     modelledOn:
       'etcd [#9924](https://github.com/etcd-io/etcd/pull/9924): a renewal takes the checkpoint back in the log, or a new leader starts from it',
-    file: 'lib/store/member/leases/lease-service.ts',
-    replace: [['    if (checkpoint === 0) return ctx.answer', '    if (checkpoint >= 0) return ctx.answer']],
+    file: 'lib/store/member/leases/lessor.ts',
+    replace: [['if (checkpoint === 0) return', 'if (checkpoint >= 0) return']],
     habitat: 'checkpoints',
     caught: { seeds: 6, of: 20 },
     seedsMax: 17,
@@ -57,11 +49,11 @@ export const leaseAnimals: readonly Animal[] = [
   {
     name: 'a lease is told gone before it is',
     modelledOn: 'etcd [#15247](https://github.com/etcd-io/etcd/issues/15247): what a leader holds to be over need not be so for the next',
-    file: 'lib/store/member/leases/lease-service.ts',
+    file: 'lib/store/member/leases/lessor.ts',
     replace: [
       [
-        "    if (ttlSeconds === undefined) return enter(replica, { type: 'leaseRevoke', id }, { later, answer: goneAnswer })",
-        '    if (ttlSeconds === undefined) return ctx.answer(later, { ttlSeconds: 0, revision: mvcc.revision })'
+        "proposals.enqueue({ type: 'leaseRevoke', id }, reply, toExpiredResponse)",
+        'ctx.answer(reply, { ttlSeconds: 0, revision: mvcc.revision })'
       ]
     ],
     habitat: 'leases',
@@ -79,7 +71,7 @@ export const leaseAnimals: readonly Animal[] = [
       // A renewal that first takes a checkpoint back in the log comes behind the revocation there, and is refused after all.
       ['const checkpointMsMin = 1_000', 'const checkpointMsMin = 1e9'],
       // Leases of a second end often enough.
-      ['export const ttlSecondsMinDefault = 2', 'export const ttlSecondsMinDefault = 1', 'lib/store/member/leases/lease-service.ts']
+      ['const ttlSecondsMinDefault = 2', 'const ttlSecondsMinDefault = 1', 'lib/store/member/leases/lessor.ts']
     ],
     habitat: 'leases',
     caught: { seeds: 9, of: 20 },

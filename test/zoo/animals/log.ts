@@ -49,11 +49,8 @@ export const logAnimals: readonly Animal[] = [
       'etcd [#10219](https://github.com/etcd-io/etcd/issues/10219), a crash between the log and its snapshot; [#11888](https://github.com/etcd-io/etcd/pull/11888) releases last',
     file: 'lib/store/member/snapshots/snapshotter.ts',
     replace: [
-      ['  saveBatch(ctx, replica, { snapshot: { index, term, fileName } })\n', ''],
-      [
-        '  yield* releaseBefore(ctx, replica, index)\n',
-        '  yield* releaseBefore(ctx, replica, index)\n  saveBatch(ctx, replica, { snapshot: { index, term, fileName } })\n'
-      ]
+      ['    log.save(ctx, { snapshot: { index, term, fileName } })\n', ''],
+      ["    ctx.log('snapshot taken'", "    log.save(ctx, { snapshot: { index, term, fileName } })\n    ctx.log('snapshot taken'"]
     ],
     habitat: 'disks',
     caught: { seeds: 12, of: 20 },

@@ -117,9 +117,9 @@ export const membershipAnimals: readonly Animal[] = [
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §6, third issue: removed servers go on asking for votes',
     file: 'actors/store.ts',
     replace: [
-      ['      if (replica.raft.membership.removed.includes(ctx.from)) return tellRemoved(ctx, replica, ctx.from)\n', ''],
-      ['      if (state.args.supervisor === undefined) remindRemoved(ctx, replica)\n', ''],
-      ['    if (!isRemoved(ctx.self, replica) || state.isLeaving) return\n', '    if (state.isLeaving || true) return\n']
+      ['if (member.removal.isRemoved(ctx.from)) return member.removal.notify(ctx, ctx.from)', ''],
+      ['member.removal.remindNext(ctx)', ''],
+      ['if (!member.removal.isRemoved(ctx.self)) return', 'if (true) return']
     ],
     habitat: 'movers',
     caught: { seeds: 16, of: 20 },

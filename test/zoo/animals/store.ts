@@ -7,7 +7,7 @@ export const storeAnimals: readonly Animal[] = [
     name: 'every read is of the state at hand',
     modelledOn: '[Jepsen: etcd and Consul](https://aphyr.com/posts/316-call-me-maybe-etcd-and-consul), reads were not linearizable',
     file: 'lib/store/member/kv/key-value-service.ts',
-    replace: [['if (query.serializable === true && replica.reads.isCurrent) return', "if (query.key !== '') return"]],
+    replace: [['if (query.serializable === true && reads.hasCaughtUp) return', "if (query.key !== '') return"]],
     habitat: 'store',
     caught: { seeds: 12, of: 20 },
     seedsMax: 19,
@@ -22,7 +22,7 @@ export const storeAnimals: readonly Animal[] = [
     modelledOn: '[Raft thesis](https://github.com/ongardie/dissertation) §6.4: a read waits until the state machine has reached its index',
     file: 'lib/store/member/consensus/linearizable-reads.ts',
     replace: [
-      ['    if (batch.index > applied.index) waiting.push(batch)', '    if (batch.index > applied.index + readsMax) waiting.push(batch)']
+      ['    if (batch.index > appliedIndex) waiting.push(batch)', '    if (batch.index > appliedIndex + readsMax) waiting.push(batch)']
     ],
     habitat: 'store',
     caught: { seeds: 1, of: 20 },
@@ -51,8 +51,8 @@ export const storeAnimals: readonly Animal[] = [
     file: 'lib/store/member/raft-loop.ts',
     replace: [
       [
-        '    save(ctx, replica, ready)\n    send(ctx, replica, ready.messagesAfterSave)\n',
-        '    send(ctx, replica, ready.messagesAfterSave)\n    save(ctx, replica, ready)\n'
+        '      log.saveReady(ctx, ready)\n      outbox.send(ctx, ready.messagesAfterSave)\n',
+        '      outbox.send(ctx, ready.messagesAfterSave)\n      log.saveReady(ctx, ready)\n'
       ]
     ],
     habitat: 'outages',
@@ -67,8 +67,8 @@ export const storeAnimals: readonly Animal[] = [
     file: 'lib/store/member/snapshots/snapshotter.ts',
     replace: [
       [
-        '  const meta = replica.raft.snapshotMeta(replica.applied.index)\n  const header',
-        '  const meta = replica.raft.snapshotMeta(Math.max(replica.raft.status().firstIndex - 1, replica.applied.index - 1))\n  const header'
+        'raft.snapshotMeta(stateMachine.appliedIndex)',
+        'raft.snapshotMeta(Math.max(raft.status().firstIndex - 1, stateMachine.appliedIndex - 1))'
       ]
     ],
     habitat: 'disks',
@@ -83,11 +83,11 @@ export const storeAnimals: readonly Animal[] = [
   {
     name: 'a write in doubt is passed on again',
     modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction that was retried took effect twice',
-    file: 'lib/store/member/kv/writes.ts',
+    file: 'lib/store/member/consensus/forwarding.ts',
     replace: [
       [
-        '  const outcome = yield* pass(leader as Ref<StoreMemberProtocol>)\n',
-        '  let outcome = yield* pass(leader as Ref<StoreMemberProtocol>)\n  if (!outcome.ok && !outcome.error.definite) outcome = yield* pass(leader as Ref<StoreMemberProtocol>)\n'
+        '  const outcome = yield* send(leader as MemberRef)\n',
+        '  let outcome = yield* send(leader as MemberRef)\n  if (!outcome.ok && !outcome.error.definite) outcome = yield* send(leader as MemberRef)\n'
       ]
     ],
     habitat: 'store',
@@ -98,13 +98,8 @@ export const storeAnimals: readonly Animal[] = [
   {
     name: 'a write in doubt is told to have failed',
     modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
-    file: 'lib/store/member/raft-loop.ts',
-    replace: [
-      [
-        "ctx.answer(waiting.later, doubt('leader lost', 'the leader changed before the write was decided'))",
-        "ctx.answer(waiting.later, refuse('leader lost', 'the leader changed before the write was decided'))"
-      ]
-    ],
+    file: 'lib/store/member/consensus/proposals.ts',
+    replace: [["doubt('leader lost',", "refuse('leader lost',"]],
     habitat: 'store',
     caught: { seeds: 5, of: 20 },
     seedsMax: 29,

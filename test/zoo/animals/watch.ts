@@ -22,7 +22,7 @@ export const watchAnimals: readonly Animal[] = [
     name: 'a delivery without room is forgotten',
     modelledOn: 'etcd [#17529](https://github.com/etcd-io/etcd/issues/17529), watch events lost while a stream was starved',
     file: 'lib/store/member/kv/watches.ts',
-    replace: [['watching.hub.pause(id, events[0]?.kv.modRevision)', 'watching.hub.pause(id)']],
+    replace: [['this.#hub.pause(id, events[0]?.kv.modRevision)', 'this.#hub.pause(id)']],
     habitat: 'store',
     caught: { seeds: 2, of: 20 },
     seedsMax: 100,
@@ -32,9 +32,7 @@ export const watchAnimals: readonly Animal[] = [
     name: 'an event is repeated when there is room again',
     modelledOn: 'etcd [#17247](https://github.com/etcd-io/etcd/issues/17247), a watch event twice',
     file: 'lib/store/member/kv/watches.ts',
-    replace: [
-      ['watching.hub.pause(id, events[0]?.kv.modRevision)', 'watching.hub.pause(id, Math.max(1, (events[0]?.kv.modRevision ?? 1) - 1))']
-    ],
+    replace: [['this.#hub.pause(id, events[0]?.kv.modRevision)', 'this.#hub.pause(id, Math.max(1, (events[0]?.kv.modRevision ?? 1) - 1))']],
     habitat: 'store',
     caught: { seeds: 2, of: 20 },
     seedsMax: 100,

@@ -1,62 +1,82 @@
-// Auth requests: what clients ask of users and roles. Changes are commands; what there is, is read as keys are. Here, too, logs in who gives
-// the right password.
+// Handles requests for users and roles, like etcd's Auth service. Changes go through the log, and queries are
+// linearizable reads.
 //
-// Guarantee: a password goes to the port that hashes it and nowhere else: not into the log, not to another member. A token is
-// given only if the password was right at the auth revision that there is when the login is applied: etcd gives one that was
-// right before, and does not tell it (server/etcdserver/v3_server.go, Authenticate).
+// A password is only sent to the port that hashes it. It never reaches the log or another member.
 
 import { cryptoPort } from '../../../io/crypto/index.js'
-import { ask, type Flow, type Refusal, refuse } from '../../../runtime/actor/index.js'
-import { type AuthChange, type AuthFailureCode, authLimits, type Caller, rootName } from '../../auth/index.js'
-import { failed } from '../../mvcc/index.js'
-import type {
-  StoreAsked,
-  StoreAuthAnswer,
-  StoreAuthChange,
-  StoreAuthQuery,
-  StoreAuthRequest,
-  StoreCredentials,
-  StoreToken
-} from '../../storage/index.js'
-import { confirmed } from '../consensus/linearizable-reads.js'
-import { refusalOf } from '../kv/conversions.js'
-import { type HasReplica, type MemberTurn, starting, write } from '../kv/writes.js'
-import type { Replica } from '../member.js'
-import { callerOf, passedOn } from './access-control.js'
-import { standingOf } from './responses.js'
+import { ask, type Flow, passOn, type Refusal, refuse } from '../../../runtime/actor/index.js'
+import { type AuthChange, authLimits, rootName } from '../../auth/index.js'
+import type { Mvcc } from '../../mvcc/index.js'
+import type { StoreAsked, StoreAuthAnswer, StoreAuthChange, StoreAuthQuery, StoreAuthRequest } from '../../storage/index.js'
+import type { LinearizableReads } from '../consensus/linearizable-reads.js'
+import type { BodyOf, ContextFor, ReadonlyContext, ResultFor } from '../context.js'
+import type { Writes } from '../kv/writes.js'
+import type { StateMachineView } from '../state-machine.js'
+import type { AccessControl } from './access-control.js'
+import { authRejection, authStatusOf } from './responses.js'
 
-/** Each needs that users or roles changed while the password was looked at. */
-const loginTriesMax = 10
-const queries: ReadonlySet<string> = new Set<StoreAuthQuery['type']>(['status', 'user', 'users', 'role', 'roles'])
-
-export const authHandlers = {
-  auth(ctx: MemberTurn, { replica }: HasReplica, request: StoreAuthRequest): any {
-    if (replica === undefined) return starting()
-    if (isQuery(request)) return confirmed(ctx, replica, later => ctx.answer(later, answerOfQuery(ctx, replica, request)))
-    const misfit = misfitOfPassword(request)
-    if (misfit !== undefined) return misfit
-    const change = changeOf(request)
-    if (change !== undefined) return write(ctx, replica, { type: 'auth', change }, request.caller)
-    return hashed(ctx, request)
-  },
-  /** With a hash instead of a password. */
-  changeAuth(ctx: MemberTurn, { replica }: HasReplica, { change, caller }: { readonly change: AuthChange } & StoreAsked): any {
-    return replica === undefined ? starting() : write(ctx, replica, { type: 'auth', change }, caller)
-  },
-  authenticate: logIn
+interface Dependencies {
+  readonly stateMachine: StateMachineView
+  readonly access: Pick<AccessControl, 'authenticate' | 'check'>
+  readonly reads: Pick<LinearizableReads, 'confirm'>
+  readonly writes: Pick<Writes, 'submit'>
 }
 
-const isQuery = (request: StoreAuthRequest): request is StoreAuthQuery & StoreAsked => queries.has(request.type)
+const queryTypes: ReadonlySet<string> = new Set<StoreAuthQuery['type']>(['status', 'user', 'users', 'role', 'roles'])
 
-function misfitOfPassword(request: StoreAuthChange): Refusal | undefined {
+export class AuthService {
+  readonly #deps: Dependencies
+
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+  }
+
+  handle(ctx: ContextFor<'auth'>, request: StoreAuthRequest): ResultFor<'auth'> {
+    const { stateMachine, reads, writes } = this.#deps
+    if (isQuery(request))
+      return reads.confirm(ctx, reply => ctx.answer(reply, this.#checkQuery(ctx, request) ?? runQuery(stateMachine.mvcc, request)))
+    const rejection = validatePassword(request)
+    if (rejection !== undefined) return rejection
+    const change = toAuthChange(request)
+    return change === undefined ? hashAndSubmit(ctx, request) : writes.submit(ctx, { type: 'auth', change }, request.caller)
+  }
+
+  /** Submits a change that contains no plain-text password. */
+  change(ctx: ContextFor<'changeAuth'>, { change, caller }: BodyOf<'changeAuth'>): ResultFor<'changeAuth'> {
+    return this.#deps.writes.submit(ctx, { type: 'auth', change }, caller)
+  }
+
+  admit(ctx: ReadonlyContext, { need, caller }: BodyOf<'admit'>): ResultFor<'admit'> {
+    const { stateMachine, access } = this.#deps
+    return access.check(ctx, caller, need) ?? { revision: stateMachine.mvcc.revision }
+  }
+
+  /** Users may read their own record and their own roles. Root may read everything. */
+  #checkQuery(ctx: ReadonlyContext, query: StoreAuthQuery & StoreAsked): Refusal | undefined {
+    const { auth } = this.#deps.stateMachine.mvcc
+    if (query.type === 'status' || query.caller === undefined || !auth.isEnabled) return undefined
+    const caller = this.#deps.access.authenticate(ctx, query.caller)
+    if (!('user' in caller)) return caller
+    const code = auth.misfitOfRoot(caller)
+    if (code === undefined) return undefined
+    const isOwn =
+      (query.type === 'user' && caller.user === query.name && caller.user !== '') ||
+      (query.type === 'role' && auth.user(caller.user)?.roles.includes(query.name) === true)
+    return isOwn ? undefined : authRejection(code)
+  }
+}
+
+const isQuery = (request: StoreAuthRequest): request is StoreAuthQuery & StoreAsked => queryTypes.has(request.type)
+
+function validatePassword(request: StoreAuthChange): Refusal | undefined {
   const length = 'password' in request ? (request.password?.length ?? 0) : 0
   return length > authLimits.passwordLengthMax
     ? refuse('invalid', `a password has at most ${authLimits.passwordLengthMax} characters`)
     : undefined
 }
 
-/** Undefined: its password is to be hashed first. */
-function changeOf(request: StoreAuthChange & StoreAsked): AuthChange | undefined {
+/** Converts a request into a change for the log. Returns undefined if its password must be hashed first. */
+function toAuthChange(request: StoreAuthChange & StoreAsked): AuthChange | undefined {
   if (request.type === 'changePassword')
     return request.password === '' ? { type: 'changePassword', name: request.name, hash: '' } : undefined
   if (request.type === 'addUser') return request.noPassword === true ? { type: 'addUser', name: request.name } : undefined
@@ -64,83 +84,36 @@ function changeOf(request: StoreAuthChange & StoreAsked): AuthChange | undefined
   return change
 }
 
-function* hashed(ctx: MemberTurn, request: StoreAuthChange & StoreAsked): Flow<unknown> {
+function* hashAndSubmit(ctx: ContextFor<'auth'>, request: StoreAuthChange & StoreAsked): Flow<StoreAuthAnswer | Refusal> {
   const { leftMs } = ctx
   if (request.type !== 'addUser' && request.type !== 'changePassword') return refuse('invalid', `${request.type} has no password`)
   const { type, name, password = '', caller } = request
-  const made = yield* ask(ctx.port(cryptoPort), leftMs, 'hash', { password })
-  if (!made.ok) return passedOn(made)
-  return passedOn(
-    yield* ask(ctx.self, leftMs, 'changeAuth', { change: { type, name, hash: made.value }, ...(caller === undefined ? {} : { caller }) })
-  )
+  const hash = yield* ask(ctx.port(cryptoPort), leftMs, 'hash', { password })
+  if (!hash.ok) return passOn(hash.error)
+  const change = { type, name, hash: hash.value }
+  const outcome = yield* ask(ctx.self, leftMs, 'changeAuth', caller === undefined ? { change } : { change, caller })
+  return outcome.ok ? (outcome.value as StoreAuthAnswer) : passOn(outcome.error)
 }
 
-function* logIn(ctx: MemberTurn, state: HasReplica, { name, password }: StoreCredentials): Flow<StoreToken | Refusal> {
-  const untilMs = ctx.nowMs + ctx.leftMs
-  for (let tries = 1; ; tries++) {
-    const current = yield* ask(ctx.self, untilMs - ctx.nowMs, 'revision') // All that was acknowledged of users before is known here.
-    if (!current.ok) return passedOn(current) as Refusal
-    const auth = state.replica?.mvcc.auth
-    if (auth === undefined) return starting()
-    const misfit = auth.misfitOfLogin(name)
-    const hash = auth.user(name)?.hash
-    if (misfit !== undefined || hash === undefined) return noLogin(misfit, auth.user(name) !== undefined)
-    if (password.length > authLimits.passwordLengthMax) return failure('authFailed') // No user has one.
-    const { revision: authRevision } = auth
-    const compared = yield* ask(ctx.port(cryptoPort), untilMs - ctx.nowMs, 'matches', { password, hash })
-    if (!compared.ok) return passedOn(compared) as Refusal
-    if (!compared.value) return failure('authFailed')
-    const token = yield* ask(ctx.port(cryptoPort), untilMs - ctx.nowMs, 'token')
-    if (!token.ok) return passedOn(token) as Refusal
-    const change: AuthChange = { type: 'authenticate', user: name, token: token.value, authRevision }
-    const given = yield* ask(ctx.self, untilMs - ctx.nowMs, 'changeAuth', { change })
-    if (given.ok || given.error.code !== 'auth revision old' || tries === loginTriesMax) return passedOn(given) as StoreToken | Refusal
-  }
-}
-
-/** As etcd's CheckPassword. */
-function noLogin(misfit: AuthFailureCode | undefined, isUser: boolean): Refusal {
-  if (misfit === 'authFailed' && isUser)
-    return refuse('no password user', 'auth: authentication failed, password was given for no password user')
-  return failure(misfit ?? 'authFailed')
-}
-
-const failure = (code: AuthFailureCode): Refusal => refusalOf(failed(code))
-
-function answerOfQuery(ctx: MemberTurn, replica: Replica, query: StoreAuthQuery & StoreAsked): StoreAuthAnswer | Refusal {
-  const { auth } = replica.mvcc
-  const misfit = query.type === 'status' || query.caller === undefined || !auth.isEnabled ? undefined : misfitOfQuery(ctx, replica, query)
-  if (misfit !== undefined) return misfit
-  const answer = standingOf(replica)
+function runQuery(mvcc: Mvcc, query: StoreAuthQuery): StoreAuthAnswer | Refusal {
+  const { auth } = mvcc
+  const status = authStatusOf(mvcc)
   switch (query.type) {
     case 'status':
-      return answer
+      return status
     case 'users':
-      return { ...answer, users: auth.users().map(({ name }) => name) }
+      return { ...status, users: auth.users().map(({ name }) => name) }
     case 'roles':
-      return { ...answer, roles: auth.roles().map(({ name }) => name) }
+      return { ...status, roles: auth.roles().map(({ name }) => name) }
     case 'user': {
       const user = auth.user(query.name)
-      return user === undefined ? failure('userNotFound') : { ...answer, roles: user.roles }
+      return user === undefined ? authRejection('userNotFound') : { ...status, roles: user.roles }
     }
     case 'role': {
       const role = auth.role(query.name)
-      if (role === undefined) return failure('roleNotFound')
-      // As etcd: the role root has all keys, whatever was granted to it.
-      return { ...answer, permissions: query.name === rootName ? [{ access: 'readwrite', key: '', end: '\0' }] : role.permissions }
+      if (role === undefined) return authRejection('roleNotFound')
+      // As in etcd, the root role has access to all keys, whatever was granted to it.
+      return { ...status, permissions: query.name === rootName ? [{ access: 'readwrite', key: '', end: '\0' }] : role.permissions }
     }
   }
-}
-
-/** Everybody may look at himself, and at his roles; root at everything. */
-function misfitOfQuery(ctx: MemberTurn, replica: Replica, query: StoreAuthQuery & StoreAsked): Refusal | undefined {
-  const { auth } = replica.mvcc
-  const caller: Caller | Refusal = callerOf(ctx, replica, query.caller ?? {})
-  if (!('user' in caller)) return caller
-  const misfit = auth.misfitOfRoot(caller)
-  if (misfit === undefined) return undefined
-  const isOwn =
-    (query.type === 'user' && caller.user === query.name && caller.user !== '') ||
-    (query.type === 'role' && auth.user(caller.user)?.roles.includes(query.name) === true)
-  return isOwn ? undefined : failure(misfit)
 }

@@ -1,69 +1,79 @@
-// Tokens: by which this member knows who asks: etcd's simple tokens (server/auth/simple_token.go). Every member that applies a login
-// keeps its token, for as long as it is used here, by its own monotonic clock.
+// The auth tokens that this member accepts, modelled on etcd's simple tokens (server/auth/simple_token.go). Every
+// member that applies a login stores its token. The token expires when it has not been used at that member for a while,
+// by the member's monotonic clock.
 //
-// Not here: anything that outlives this life. A member that starts again knows none of the tokens from before, even if their logins are
-// in its log: it cannot tell how long ago they were. Those that it missed while it was away count from when it applies them, as in etcd.
+// Tokens do not survive a restart, even if their logins are in the log, because the member cannot tell how old they
+// are. A login that the member missed while it was down counts from when it is applied, as in etcd.
 
-/** As etcd's --auth-token-ttl. */
+import type { AuthChange } from '../../auth/index.js'
+
+/** The default of etcd's --auth-token-ttl. */
 const ttlMs = 300_000
-/** A use is noted only this long after the last. */
-const noteEveryMs = 1_000
-/** etcd has no bound. Over it the one that was used longest ago goes. */
+/** Using a token extends its lifetime at most this often. */
+const refreshEveryMs = 1_000
+/** Above this limit, the least recently used token is evicted. etcd has no limit. */
 const tokensMax = 100_000
 
-interface Known {
+interface Session {
   readonly user: string
   readonly untilMs: number
 }
 
 export class Tokens {
-  /** Logins of entries up to here are of an earlier life. */
-  readonly #since: number
-  readonly #known = new Map<string, Known>() // In the order of their last noted use.
+  /** The last index of the recovered log. Logins up to this index happened before the restart, and are ignored. */
+  readonly #recoveredIndex: number
+  readonly #sessions = new Map<string, Session>() // The least recently refreshed token comes first.
 
-  constructor(sinceIndex: number) {
-    this.#since = sinceIndex
+  constructor(recoveredIndex: number) {
+    this.#recoveredIndex = recoveredIndex
   }
 
   get size(): number {
-    return this.#known.size
+    return this.#sessions.size
   }
 
-  /** A login was applied here, with the entry at that index. */
+  /** Creates or invalidates tokens after an auth change was applied at this log index. */
+  handleApplied(change: AuthChange, index: number, nowMs: number): void {
+    if (change.type === 'authenticate') this.add(tokenOf(change.token, index), change.user, index, nowMs)
+    else if (change.type === 'deleteUser' || change.type === 'changePassword') this.dropUser(change.name)
+    else if (change.type === 'disable') this.clear()
+  }
+
+  /** Stores the token of a login that was applied at this log index. */
   add(token: string, user: string, index: number, nowMs: number): void {
-    if (index <= this.#since) return
-    for (const [oldest, { untilMs }] of this.#known) {
-      if (untilMs > nowMs && this.#known.size < tokensMax) break
-      this.#known.delete(oldest)
+    if (index <= this.#recoveredIndex) return
+    for (const [oldest, { untilMs }] of this.#sessions) {
+      if (untilMs > nowMs && this.#sessions.size < tokensMax) break
+      this.#sessions.delete(oldest)
     }
-    this.#known.set(token, { user, untilMs: nowMs + ttlMs })
+    this.#sessions.set(token, { user, untilMs: nowMs + ttlMs })
   }
 
-  /** Whose it is, which counts as a use. Undefined: it is not known, or not any more. */
+  /** Returns the token's user and extends its lifetime. Returns undefined if the token is unknown or has expired. */
   userOf(token: string, nowMs: number): string | undefined {
-    const known = this.#known.get(token)
-    if (known === undefined) return undefined
-    const { user, untilMs } = known
-    if (untilMs - ttlMs + noteEveryMs > nowMs) return user
-    this.#known.delete(token)
+    const session = this.#sessions.get(token)
+    if (session === undefined) return undefined
+    const { user, untilMs } = session
+    if (untilMs - ttlMs + refreshEveryMs > nowMs) return user
+    this.#sessions.delete(token)
     if (untilMs <= nowMs) return undefined
-    this.#known.set(token, { user, untilMs: nowMs + ttlMs })
+    this.#sessions.set(token, { user, untilMs: nowMs + ttlMs })
     return user
   }
 
   dropUser(user: string): void {
-    for (const [token, known] of this.#known) if (known.user === user) this.#known.delete(token)
+    for (const [token, session] of this.#sessions) if (session.user === user) this.#sessions.delete(token)
   }
 
   clear(): void {
-    this.#known.clear()
+    this.#sessions.clear()
   }
 }
 
-/** A login's token names the entry that it was applied with, so that a member which is behind can tell that it is. */
-export const tokenOf = (chance: string, index: number): string => `${chance}.${index}`
+/** A token includes the log index of its login, so a member can tell that it has not applied that login yet. */
+export const tokenOf = (secret: string, index: number): string => `${secret}.${index}`
 
-/** 0: it is no token. */
+/** Returns the log index in a token, or 0 if the token is malformed. */
 export function indexOfToken(token: string): number {
   const index = /^[^.]+\.(\d{1,15})$/.exec(token)?.[1]
   return index === undefined ? 0 : Number(index)

@@ -1,70 +1,81 @@
-// News: what a leader tells followers only so that they learn what is committed (a heartbeat that asks for no answer).
+// Delays commit notifications: the heartbeats that only announce a new commit index and need no response.
 //
-// It waits a moment for the next append, which says the same: under load that is always there first, and each write wakes
-// the followers once instead of twice. Nothing rests on it: a follower that never hears it hears the next heartbeat that is due.
+// The next append carries the commit index too. Under load it comes before the delay ends, so each write wakes the
+// followers once instead of twice. A lost notification does no harm, because the next regular heartbeat replaces it.
 
-import type { Context } from '../../../runtime/actor/index.js'
 import type { Message } from '../../raft/index.js'
-import type { Replica } from '../member.js'
+import type { MemberContext } from '../context.js'
 
-/** A follower's watchers and serializable reads see a write this much later, when nothing follows it. */
-export const newsDelayMs = 3
-/** After an entry of several writes more are likely to come, and a busy machine takes longer to bring them. */
-export const busyNewsDelayMs = 30
-const slackMs = 0.5 // Not worth another wake.
+/** If no other write follows, a follower's watches and serializable reads see a write this much later. */
+export const notificationDelayMs = 3
+/**
+ * The delay after an entry with several writes. More are likely to follow, and a busy machine takes longer to send
+ * them.
+ */
+export const busyNotificationDelayMs = 30
+/** A notification that is due within this time is sent early, to save another timer. */
+const slackMs = 0.5
 
-export interface News {
-  /** By peer: what it was to be told last, and when it is to be told at the latest. */
-  readonly held: Map<string, { readonly message: Message; readonly dueMs: number }>
-  /** When the timer fires; Infinity: it is not set. */
-  timerMs: number
-  /** Whether the last entry had several writes. */
-  isBusy: boolean
-}
+type TimerContext = Pick<MemberContext, 'nowMs' | 'timer'>
 
-export const noNews = (): News => ({ held: new Map(), timerMs: Number.POSITIVE_INFINITY, isBusy: false })
+const isCommitNotification = (message: Message): boolean => message.type === 'heartbeat' && message.round === 0
 
-const isNews = (message: Message): boolean => message.type === 'heartbeat' && message.round === 0
+export class CommitNotifications {
+  /** The newest unsent notification for each follower, and its deadline. */
+  readonly #held = new Map<string, { readonly message: Message; readonly dueMs: number }>()
+  /** The time at which the `news` timer fires, or Infinity if it is not set. */
+  #timerMs = Number.POSITIVE_INFINITY
+  #delayMs = notificationDelayMs
 
-/** True: the message is kept back, and the timer `news` will bring it. */
-export function holdNews(ctx: Context<any, any>, { news }: Replica, message: Message): boolean {
-  const { held } = news
-  if (!isNews(message)) {
-    // Any of these says it too. The timer goes on: under load, taking it back and setting it again costs a turn's time.
-    if (held.size > 0 && (message.type === 'append' || message.type === 'heartbeat')) held.delete(message.to)
-    return false
+  /** Chooses the delay by the number of commands in the entry that was just proposed. */
+  adaptDelay(commandCount: number): void {
+    this.#delayMs = commandCount > 1 ? busyNotificationDelayMs : notificationDelayMs
   }
-  const delayMs = news.isBusy ? busyNewsDelayMs : newsDelayMs
-  const dueMs = Math.min(ctx.nowMs + delayMs, held.get(message.to)?.dueMs ?? Number.POSITIVE_INFINITY)
-  held.set(message.to, { message, dueMs })
-  if (dueMs >= news.timerMs) return true
-  ctx.timer('news', 'real', delayMs)
-  news.timerMs = dueMs
-  return true
-}
 
-/** A follower that reads waits for what it is told of the commit index: that goes along with the answer. */
-export function addNewsForReader({ news: { held } }: Replica, sent: Message[]): void {
-  const to = sent.find(message => message.type === 'readIndexResponse')?.to
-  const waiting = to === undefined ? undefined : held.get(to)
-  if (waiting === undefined) return
-  held.delete(waiting.message.to)
-  sent.push(waiting.message)
-}
-
-/** When the timer fired: what has waited for long enough. For the rest it is set again. */
-export function takeNews(ctx: Context<any, any>, { news }: Replica): readonly Message[] {
-  const due: Message[] = []
-  let firstMs = Number.POSITIVE_INFINITY
-  for (const [to, { message, dueMs }] of news.held) {
-    const leftMs = dueMs - ctx.nowMs
-    if (leftMs > slackMs) firstMs = Math.min(firstMs, leftMs)
-    else {
-      news.held.delete(to)
-      due.push(message)
+  /** Inspects an outgoing message. Returns true if it is held back, in which case the caller must not send it. */
+  hold(ctx: TimerContext, message: Message): boolean {
+    const held = this.#held
+    if (!isCommitNotification(message)) {
+      // Appends and heartbeats carry the commit index. The timer keeps running, because resetting it is costly under
+      // load.
+      if (held.size > 0 && (message.type === 'append' || message.type === 'heartbeat')) held.delete(message.to)
+      return false
     }
+    const dueMs = Math.min(ctx.nowMs + this.#delayMs, held.get(message.to)?.dueMs ?? Number.POSITIVE_INFINITY)
+    held.set(message.to, { message, dueMs })
+    if (dueMs >= this.#timerMs) return true
+    ctx.timer('news', 'real', this.#delayMs)
+    this.#timerMs = dueMs
+    return true
   }
-  news.timerMs = ctx.nowMs + firstMs
-  if (news.held.size > 0) ctx.timer('news', 'real', firstMs)
-  return due
+
+  /** Adds a follower's notification to a batch that contains a read index, because its read waits for the commit. */
+  attachToReadResponse(batch: Message[]): void {
+    const to = batch.find(message => message.type === 'readIndexResponse')?.to
+    const held = to === undefined ? undefined : this.#held.get(to)
+    if (held === undefined) return
+    this.#held.delete(held.message.to)
+    batch.push(held.message)
+  }
+
+  /** Removes and returns the notifications that are due, and sets the timer for the others. */
+  takeDue(ctx: TimerContext): readonly Message[] {
+    const due: Message[] = []
+    let nextDelayMs = Number.POSITIVE_INFINITY
+    for (const [to, { message, dueMs }] of this.#held) {
+      const remainingMs = dueMs - ctx.nowMs
+      if (remainingMs > slackMs) nextDelayMs = Math.min(nextDelayMs, remainingMs)
+      else {
+        this.#held.delete(to)
+        due.push(message)
+      }
+    }
+    this.#timerMs = ctx.nowMs + nextDelayMs
+    if (this.#held.size > 0) ctx.timer('news', 'real', nextDelayMs)
+    return due
+  }
+
+  listHeld(): readonly Message[] {
+    return Array.from(this.#held.values(), ({ message }) => message)
+  }
 }

@@ -1,47 +1,153 @@
-// Support: where reads rest on leases (lib/store/raft/config.ts), a member that heard its leader supports nobody else for an election
-// timeout, and one that starts supports nobody so long: its life before may have heard one. Here it learns that it is free before that.
+// Starts an election before Raft's own timeout would: when the cluster starts, when the leader is reported dead, and
+// when a client requests a leadership transfer. The election itself is in lib/store/raft/election.ts.
 //
-// A notice of death does not say which life died, and the next one may lead already. So who is at that address is asked whether it leads.
+// With lease reads (lib/store/raft/config.ts), a member that has heard from its leader votes for no other member during
+// one election timeout. The same holds after a start, because its previous incarnation may have heard from a leader.
+// This file releases the member from that lease when the leader is known to be gone.
 
-import { ask, type Context, type Flow, machineOf, type Ref } from '../../../runtime/actor/index.js'
-import type { Replica } from '../member.js'
-import type { StoreMemberProtocol } from '../protocol.js'
+import { ask, doubt, type Flow, type Later, machineOf, type Ref, refuse, sleep } from '../../../runtime/actor/index.js'
+import type { Raft } from '../../raft/index.js'
+import type { MemberConfig } from '../config.js'
+import type { ContextFor, MemberContext, MemberRef, ReadonlyContext, ResultFor } from '../context.js'
+import type { RaftView } from './raft-view.js'
+import type { Ticker } from './ticker.js'
 
-/** What a supervisor says of those it started. */
-interface Parent {
+/** The part of a supervisor's protocol that lists the actors that it has started. */
+interface SupervisorProtocol {
   children(): readonly { readonly address: string; readonly restarts: number }[]
 }
 
-const answerMs = 200 // Who is paused says nothing: then an election timeout decides.
-const goneCodes = new Set(['unreachable', 'down'])
-
-export const supportHandlers = {
-  leads: (_ctx: unknown, { replica }: { readonly replica: Replica | undefined }, { term }: { readonly term: number }) => ({
-    leads: replica?.raft.isLeader === true && replica.raft.term === term
-  })
-}
-
-/** `freed` is called if whoever led in this member's term does so no more, and this member may support another. */
-export function* askWhetherItLeads({ raft }: Replica, leader: string, freed: () => void): Flow<void> {
-  const { term } = raft
-  const answer = yield* ask(leader as Ref<StoreMemberProtocol>, answerMs, 'leads', { term })
-  const isGone = answer.ok ? !answer.value.leads : goneCodes.has(answer.error.code)
-  if (isGone && raft.release(term)) freed()
+interface Dependencies {
+  readonly config: MemberConfig
+  readonly raft: RaftView & Pick<Raft, 'campaign' | 'peerDown' | 'release' | 'transferLeadership'>
+  readonly ticker: Pick<Ticker, 'catchUp'>
 }
 
 /**
- * With its whole cluster a member begins anew: nobody led since. That it is its first life its supervisors know, each machine's and that of
- * all machines.
+ * After the leader dies, each follower waits for a random time up to this limit, so that two rarely campaign at once.
  */
-export function* releaseNewborn(ctx: Context<any, any>, { raft }: Replica, supervisor: string): Flow<void> {
-  if (!raft.isBound) return
-  const { term } = raft
-  const machine = `root/${machineOf(ctx.self)}`
-  const first = (yield* isFirstLife(machine, ctx.self)) && (yield* isFirstLife(supervisor, machine))
-  if (first) raft.release(term)
+const campaignJitterMsMax = 40
+const firstElectionMs = 300
+const firstElectionRetryMs = 5
+/** A paused actor does not reply. After this time we give up, and leave the decision to the election timeout. */
+const probeTimeoutMs = 200
+const deadActorCodes = new Set(['unreachable', 'down'])
+const transferTimeoutMessage = 'etcdserver: request timed out, leader transfer took too long'
+
+export class Elections {
+  readonly #deps: Dependencies
+  #earlyCampaignMs = Number.POSITIVE_INFINITY
+  /** The leadership transfer for which a client is waiting. */
+  #transfer: { readonly to: string; readonly term: number; readonly reply: Later<object> } | undefined
+
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+  }
+
+  /** The time at which this member campaigns to replace a dead leader, or Infinity if no campaign is scheduled. */
+  get earlyCampaignMs(): number {
+    return this.#earlyCampaignMs
+  }
+
+  campaign(ctx: ReadonlyContext): void {
+    this.#deps.ticker.catchUp(ctx.nowMs)
+    this.#deps.raft.campaign()
+  }
+
+  /** Reports a peer's death to Raft, and schedules a campaign if that peer was the leader. */
+  handlePeerDown(ctx: MemberContext, peer: string): void {
+    const { config, raft, ticker } = this.#deps
+    const wasLeader = raft.leader === peer
+    ticker.catchUp(ctx.nowMs)
+    raft.peerDown(peer)
+    if (!wasLeader) return
+    if (config.leaseReads === true) ctx.run(this.#scheduleCampaignIfGone(ctx, peer))
+    else this.#scheduleCampaign(ctx)
+  }
+
+  /**
+   * A death notice does not say which incarnation died, and the next one may lead already. So we ask before ending its
+   * lease.
+   */
+  *#scheduleCampaignIfGone(ctx: MemberContext, leader: string): Flow<void> {
+    const { raft } = this.#deps
+    const { term } = raft
+    const reply = yield* ask(leader as MemberRef, probeTimeoutMs, 'leads', { term })
+    const isGone = reply.ok ? !reply.value.leads : deadActorCodes.has(reply.error.code)
+    if (isGone && raft.release(term)) this.#scheduleCampaign(ctx)
+  }
+
+  #scheduleCampaign(ctx: MemberContext): void {
+    const delayMs = ctx.random() * campaignJitterMsMax
+    this.#earlyCampaignMs = ctx.nowMs + delayMs
+    ctx.timer('hint', 'real', delayMs)
+  }
+
+  /** Starts the scheduled campaign when the `hint` timer fires, unless another member has won in the meantime. */
+  campaignIfLeaderless(ctx: ReadonlyContext): void {
+    this.#earlyCampaignMs = Number.POSITIVE_INFINITY
+    if (this.#deps.raft.leader === null) this.campaign(ctx)
+  }
+
+  /**
+   * No leader holds a lease when the whole cluster has just started. That is the case if the supervisors have restarted
+   * neither this member nor its machine.
+   */
+  *releaseLeaseOnClusterStart(ctx: ReadonlyContext): Flow<void> {
+    const { config, raft } = this.#deps
+    if (config.supervisor === undefined || !raft.isBound) return
+    const { term } = raft
+    const machine = `root/${machineOf(ctx.self)}`
+    if ((yield* isFirstIncarnation(machine, ctx.self)) && (yield* isFirstIncarnation(config.supervisor, machine))) raft.release(term)
+  }
+
+  /**
+   * The first founding member campaigns as soon as its peers are up, so that a new cluster need not wait for a timeout.
+   */
+  *campaignAtStart(ctx: ReadonlyContext): Flow<void> {
+    const { config, raft } = this.#deps
+    if (config.members[0] !== ctx.self) return
+    const untilMs = ctx.nowMs + firstElectionMs
+    for (const peer of config.members.slice(1)) {
+      while (raft.leader === null && ctx.nowMs < untilMs) {
+        const reply = yield* ask(peer as MemberRef, firstElectionMs, 'currentTerm')
+        if (reply.ok) break
+        yield* sleep('real', firstElectionRetryMs)
+      }
+      if (config.members.length <= 3) break // This member and one peer are a majority.
+    }
+    // The campaign starts with a pre-vote, so it does not depose a leader that we have not heard from yet.
+    if (raft.leader === null && ctx.nowMs < untilMs) this.campaign(ctx)
+  }
+
+  transferLeadership(ctx: ContextFor<'transferLeadership'>, to: string): ResultFor<'transferLeadership'> {
+    const { raft, ticker } = this.#deps
+    if (!raft.isLeader) return refuse('no leader', 'etcdserver: not leader')
+    if (to === ctx.self) return {}
+    ticker.catchUp(ctx.nowMs)
+    const transfer = raft.transferLeadership(to)
+    if (!transfer.accepted && transfer.reason === 'is no voter') return refuse('bad leader transferee', 'etcdserver: bad leader transferee')
+    if (!transfer.accepted) return refuse('overloaded', transfer.reason)
+    this.#transfer = { to, term: raft.term, reply: ctx.defer() }
+    return this.#transfer.reply
+  }
+
+  /** Responds to the client of a leadership transfer once the transfer has succeeded or failed. */
+  settleTransfer(ctx: MemberContext): void {
+    if (this.#transfer === undefined) return
+    const { raft } = this.#deps
+    const { to, term, reply } = this.#transfer
+    const isStillLeader = raft.isLeader && raft.term === term
+    if (isStillLeader && raft.status().transferringTo === to) return
+    if (raft.term > term && raft.leader === null) return // The election is still running.
+    this.#transfer = undefined
+    if (raft.leader === to) ctx.answer(reply, {})
+    else if (isStillLeader) ctx.answer(reply, refuse('transfer timeout', transferTimeoutMessage))
+    else ctx.answer(reply, doubt('transfer timeout', transferTimeoutMessage))
+  }
 }
 
-function* isFirstLife(parent: string, address: string): Flow<boolean> {
-  const answer = yield* ask(parent as Ref<Parent>, answerMs, 'children')
-  return answer.ok && answer.value.some(child => child.address === address && child.restarts === 0)
+function* isFirstIncarnation(supervisor: string, address: string): Flow<boolean> {
+  const reply = yield* ask(supervisor as Ref<SupervisorProtocol>, probeTimeoutMs, 'children')
+  return reply.ok && reply.value.some(child => child.address === address && child.restarts === 0)
 }

@@ -1,102 +1,120 @@
-// Reading: linearizable reads, batched. All that were asked in one turn of the event loop share one round of
-// heartbeats (Raft §8, ReadIndex), and are answered together once this member has applied that index.
+// Delays each read until this member has applied every write that was acknowledged before the read arrived.
+//
+// This is the ReadIndex protocol (Raft §8). The leader notes its commit index, and confirms with a round of heartbeats
+// that it still leads. The read is served once that index is applied here. All reads of a batch share one round.
 
-import type { Context, Later, Turn } from '../../../runtime/actor/index.js'
-import { refuse } from '../../../runtime/actor/index.js'
-import type { StoreAsked, StoreRange } from '../../storage/index.js'
-import { misfitOfRead } from '../auth/access-control.js'
-import { rangeAnswer } from '../kv/conversions.js'
-import type { Replica } from '../member.js'
+import { type Later, refuse } from '../../../runtime/actor/index.js'
+import type { Raft, Ready } from '../../raft/index.js'
+import type { MemberContext, RequestContext } from '../context.js'
+import { notLeaderDetail } from '../rejections.js'
+import type { StateMachineView } from '../state-machine.js'
 
-export type Read =
-  | { readonly kind: 'range'; readonly query: StoreRange & StoreAsked; readonly later: Later<any> }
-  | { readonly kind: 'revision'; readonly later: Later<any> }
-  | { readonly kind: 'state'; readonly run: () => void; readonly lost: () => void }
+interface PendingRead<V = unknown> {
+  readonly reply: Later<V>
+  serve(reply: Later<V>): void
+  /** The detail of the rejection if the read cannot be confirmed. If this is undefined, Raft's reason is used. */
+  readonly failureDetail: string | undefined
+}
 
-export interface Reads {
-  queued: Read[]
-  readonly confirming: Map<number, Read[]> // By Raft's read context.
-  confirmed: { readonly index: number; readonly reads: readonly Read[] }[]
-  contextLast: number
-  /**
-   * Whether this life has answered a confirmed read: from then on it has all that its lives before had applied. A serializable
-   * read waits for that like any other; then it is answered at once. Else it would go back when a member starts again,
-   * as etcd's did (etcd #3879): a log does not say how much of it had been applied.
-   */
-  isCurrent: boolean
+interface ConfirmedBatch {
+  readonly index: number
+  readonly reads: readonly PendingRead[]
+}
+
+interface Dependencies {
+  readonly raft: Pick<Raft, 'readIndex'>
+  readonly stateMachine: StateMachineView
 }
 
 const readsMax = 100_000
 
-/** False: too many wait already. */
-export function addRead(replica: Replica, read: Read): boolean {
-  if (replica.reads.queued.length >= readsMax) return false
-  replica.reads.queued.push(read)
-  return true
-}
+export class LinearizableReads {
+  readonly #deps: Dependencies
+  /** The reads that arrived in the current batch of messages. */
+  #queued: PendingRead[] = []
+  /** The batches that wait for their read index, by batch ID. */
+  readonly #confirming = new Map<number, PendingRead[]>()
+  /** The batches that wait for their read index to be applied. */
+  #confirmed: ConfirmedBatch[] = []
+  #lastBatchId = 0
+  #hasCaughtUp = false
 
-/** A handler's read like any other: `run` once this member has all that was acknowledged before it was asked. */
-export function confirmed(ctx: Turn<any, any, any>, replica: Replica, run: (later: Later<any>) => void): Later<any> {
-  const later = ctx.defer()
-  const lost = (): void => ctx.answer(later, refuse('no leader', 'it leads no more'))
-  if (!addRead(replica, { kind: 'state', run: () => run(later), lost })) ctx.answer(later, refuse('overloaded', 'too many reads wait'))
-  return later
-}
-
-/** Asks Raft for the index that the reads queued so far must see. */
-export function confirmReads(ctx: Context<any, any>, replica: Replica): void {
-  const { reads, raft } = replica
-  if (reads.queued.length === 0) return
-  const batch = reads.queued
-  reads.queued = []
-  const context = ++reads.contextLast
-  const accepted = raft.readIndex(context)
-  if (accepted.accepted) reads.confirming.set(context, batch)
-  else loseReads(ctx, batch, accepted.reason)
-}
-
-export function readsConfirmed(replica: Replica, index: number, contexts: readonly number[]): void {
-  const { reads } = replica
-  for (const context of contexts) {
-    const batch = reads.confirming.get(context)
-    reads.confirming.delete(context)
-    if (batch !== undefined) reads.confirmed.push({ index, reads: batch })
+  constructor(deps: Dependencies) {
+    this.#deps = deps
   }
-}
 
-export function readsLost(ctx: Context<any, any>, replica: Replica, contexts: readonly number[]): void {
-  for (const context of contexts) {
-    const batch = replica.reads.confirming.get(context)
-    replica.reads.confirming.delete(context)
-    if (batch !== undefined) loseReads(ctx, batch, 'no leader')
+  /**
+   * Whether this incarnation has served a confirmed read, and so has applied all that earlier incarnations had. Until
+   * then, serializable reads must be confirmed too. The log does not record how much of it was applied, so they could
+   * otherwise go back in time after a restart (etcd #3879).
+   */
+  get hasCaughtUp(): boolean {
+    return this.#hasCaughtUp
   }
-}
 
-/** Answers the reads whose index is applied. */
-export function answerReads(ctx: Context<any, any>, replica: Replica): void {
-  const { reads, applied } = replica
-  if (reads.confirmed.length === 0) return
-  const waiting: Reads['confirmed'] = []
-  for (const batch of reads.confirmed) {
-    if (batch.index > applied.index) waiting.push(batch)
-    else {
-      reads.isCurrent = true
-      for (const read of batch.reads) answerRead(ctx, replica, read)
+  /**
+   * Defers the current request, and calls `serve` once it is safe to read. Rejects the request if no leader confirms
+   * it.
+   */
+  confirm<V>(ctx: RequestContext<V>, serve: (reply: Later<V>) => void, failureDetail = notLeaderDetail): Later<V> {
+    return this.#enqueue(ctx, { reply: ctx.defer(), serve, failureDetail })
+  }
+
+  /** Works like `confirm`, but a rejection carries Raft's own reason. */
+  confirmKeyRead<V>(ctx: RequestContext<V>, serve: (reply: Later<V>) => void): Later<V> {
+    return this.#enqueue(ctx, { reply: ctx.defer(), serve, failureDetail: undefined })
+  }
+
+  /** Asks Raft for the index that the queued reads must see. */
+  requestReadIndex(ctx: MemberContext): void {
+    const reads = this.#queued
+    if (reads.length === 0) return
+    this.#queued = []
+    const batchId = ++this.#lastBatchId
+    const request = this.#deps.raft.readIndex(batchId)
+    if (request.accepted) this.#confirming.set(batchId, reads)
+    else rejectReads(ctx, reads, request.reason)
+  }
+
+  /** Records the read indexes that Raft has confirmed, and rejects the reads that it has given up. */
+  handleReady(ctx: MemberContext, { readStates, readsLost }: Ready): void {
+    for (const { index, contexts } of readStates) {
+      for (const batchId of contexts) {
+        const reads = this.#takeConfirming(batchId)
+        if (reads !== undefined) this.#confirmed.push({ index, reads })
+      }
     }
+    for (const batchId of readsLost) rejectReads(ctx, this.#takeConfirming(batchId) ?? [], 'no leader')
   }
-  reads.confirmed = waiting
+
+  /** Serves the reads whose index is applied. */
+  serveApplied(): void {
+    if (this.#confirmed.length === 0) return
+    const { appliedIndex } = this.#deps.stateMachine
+    const waiting: ConfirmedBatch[] = []
+    for (const batch of this.#confirmed) {
+      if (batch.index > appliedIndex) waiting.push(batch)
+      else {
+        this.#hasCaughtUp = true
+        for (const read of batch.reads) read.serve(read.reply)
+      }
+    }
+    this.#confirmed = waiting
+  }
+
+  #enqueue<V>(ctx: MemberContext, read: PendingRead<V>): Later<V> {
+    if (this.#queued.length < readsMax) this.#queued.push(read)
+    else ctx.answer(read.reply, refuse('overloaded', 'too many reads wait'))
+    return read.reply
+  }
+
+  #takeConfirming(batchId: number): PendingRead[] | undefined {
+    const reads = this.#confirming.get(batchId)
+    this.#confirming.delete(batchId)
+    return reads
+  }
 }
 
-function answerRead(ctx: Context<any, any>, replica: Replica, read: Read): void {
-  const { mvcc } = replica
-  if (read.kind === 'state') read.run()
-  else if (read.kind === 'revision') ctx.answer(read.later, { revision: mvcc.revision })
-  else ctx.answer(read.later, misfitOfRead(ctx, replica, read.query) ?? rangeAnswer(mvcc, read.query))
-}
-
-function loseReads(ctx: Context<any, any>, batch: readonly Read[], why: string): void {
-  for (const read of batch) {
-    if (read.kind === 'state') read.lost()
-    else ctx.answer(read.later, refuse('no leader', why))
-  }
+function rejectReads(ctx: MemberContext, reads: readonly PendingRead[], reason: string): void {
+  for (const { reply, failureDetail } of reads) ctx.answer(reply, refuse('no leader', failureDetail ?? reason))
 }

@@ -1,78 +1,74 @@
-// Pace: turns the time that passes into ticks of Raft, and says when a member must next be woken for them.
+// The ticker turns elapsed time into Raft ticks, and sets the timer that wakes the member for them.
 //
-// An idle member sleeps through the ticks at which nothing would happen. They are counted when it is next awake for whatever reason, so
-// who speaks to Raft takes it from `raftNow`: otherwise a silence would seem longer than it was.
-// Guarantee: the tick at which something happens comes by its timer alone, and after a member was held up it comes a whole tick later. By then
-// the member has read what waited for it: else it would take its leader for silent whose heartbeats are in its own mailbox.
+// An idle member sleeps through the ticks in which nothing would happen. Call `catchUp` before giving Raft any input.
+// Otherwise those ticks would be counted after the input, and a peer's silence would seem longer than it was.
+//
+// A tick that has an effect, such as an election, is only delivered by the timer. After the member was stalled, that
+// tick comes one interval later. So the member first reads its mailbox, where the leader's heartbeats may be waiting.
 
 import type { Raft } from '../../raft/index.js'
-import type { Replica } from '../member.js'
+import type { MemberContext } from '../context.js'
 
-type Clock = { readonly nowMs: number }
+type TickTarget = Pick<Raft, 'tick' | 'quietTicks'>
 
-/** With 10 ms, and heartbeats as often as etcd's, an idle store costs a quarter of a core. */
-export const tickMsDefault = 50
-/** What else a member looks after when it is awake waits no longer than this. */
+/** The member wakes at least this often, because the `wake` timer also drives other periodic work. */
 const sleepMsMax = 1_000
-/** A timer may fire a little before its time. */
+/** A timer may fire this much too early. */
 const slackMs = 0.5
-/** Under load a follower hears its leader all the time: it moves its timer only if that saves such a wait. */
+/** Under load, every message postpones a follower's timeout. The timer is only moved if that gains this many ticks. */
 const postponedTicksMin = 2
 
-export class Pace {
+export class Ticker {
+  readonly #raft: TickTarget
   readonly #tickMs: number
-  #sinceMs: number // When the last tick was.
-  #wakesMs = Number.POSITIVE_INFINITY // When the timer that is set will fire.
+  #lastTickMs: number
+  /** The time at which the `wake` timer fires, or Infinity if it is not set. */
+  #wakeMs = Number.POSITIVE_INFINITY
 
-  constructor(tickMs: number, nowMs: number) {
+  constructor(raft: TickTarget, tickMs: number, nowMs: number) {
+    this.#raft = raft
     this.#tickMs = tickMs
-    this.#sinceMs = nowMs
+    this.#lastTickMs = nowMs
   }
 
-  /** Counts the ticks that have passed in which nothing was due. */
-  keep(raft: Raft, nowMs: number): void {
-    const passed = Math.floor((nowMs - this.#sinceMs + slackMs) / this.#tickMs)
-    if (passed < 1) return
-    const { quietTicks } = raft
-    const quiet = Math.min(passed, quietTicks)
-    for (let tick = 0; tick < quiet; tick++) raft.tick()
-    if (passed <= quietTicks + 1) this.#sinceMs += quiet * this.#tickMs
-    else this.#sinceMs = quiet > 0 ? nowMs : nowMs - this.#tickMs // What was missed is never caught up.
+  /** Delivers the elapsed ticks in which nothing was due. */
+  catchUp(nowMs: number): void {
+    const elapsed = Math.floor((nowMs - this.#lastTickMs + slackMs) / this.#tickMs)
+    if (elapsed < 1) return
+    const { quietTicks } = this.#raft
+    const idle = Math.min(elapsed, quietTicks)
+    for (let tick = 0; tick < idle; tick++) this.#raft.tick()
+    if (elapsed <= quietTicks + 1) this.#lastTickMs += idle * this.#tickMs
+    else this.#lastTickMs = idle > 0 ? nowMs : nowMs - this.#tickMs // Ticks that were missed in a stall are dropped.
   }
 
-  /** To be called when its timer fired. */
-  wake(raft: Raft, nowMs: number): void {
-    this.#wakesMs = Number.POSITIVE_INFINITY
-    this.keep(raft, nowMs)
-    if (nowMs - this.#sinceMs + slackMs < this.#tickMs || raft.quietTicks > 0) return
-    raft.tick()
-    this.#sinceMs += this.#tickMs
+  /** Handles the `wake` timer by delivering the tick that is due, if there is one. */
+  tick(nowMs: number): void {
+    this.#wakeMs = Number.POSITIVE_INFINITY
+    this.catchUp(nowMs)
+    if (nowMs - this.#lastTickMs + slackMs < this.#tickMs || this.#raft.quietTicks > 0) return
+    this.#raft.tick()
+    this.#lastTickMs += this.#tickMs
   }
 
-  /** When so many more ticks have been counted. */
-  msAfter(ticks: number): number {
-    return this.#sinceMs + ticks * this.#tickMs
-  }
-
-  /** Time in which Raft stands still. */
+  /** Handles the `wake` timer by discarding the elapsed time, so that Raft stands still. */
   skip(nowMs: number): void {
-    this.#wakesMs = Number.POSITIVE_INFINITY
-    this.#sinceMs = nowMs
+    this.#wakeMs = Number.POSITIVE_INFINITY
+    this.#lastTickMs = nowMs
   }
 
-  /** How long until it is to be woken, if its timer must be set anew. `otherMs`: when it has something else to do. */
-  sleepMs(raft: Raft, nowMs: number, otherMs: number): number | undefined {
-    const tickAtMs = this.#sinceMs + (raft.quietTicks + 1) * this.#tickMs
-    const wakesMs = Math.min(tickAtMs, otherMs, nowMs + sleepMsMax)
-    const isSet = wakesMs > this.#wakesMs - slackMs && wakesMs < this.#wakesMs + postponedTicksMin * this.#tickMs
-    if (isSet) return undefined
-    this.#wakesMs = wakesMs
-    return Math.max(0, wakesMs - nowMs)
+  /** Returns the time at which this many more ticks will have elapsed. */
+  timeAfter(ticks: number): number {
+    return this.#lastTickMs + ticks * this.#tickMs
   }
-}
 
-/** Raft, as of this moment. */
-export function raftNow({ nowMs }: Clock, { pace, raft }: Replica): Raft {
-  pace.keep(raft, nowMs)
-  return raft
+  /** Sets the `wake` timer for the next tick that has an effect, or for the time `otherWorkMs` if that is earlier. */
+  scheduleWake(ctx: MemberContext, otherWorkMs: number): void {
+    const { nowMs } = ctx
+    const wakeMs = Math.min(this.timeAfter(this.#raft.quietTicks + 1), otherWorkMs, nowMs + sleepMsMax)
+    const isSet = wakeMs > this.#wakeMs - slackMs && wakeMs < this.#wakeMs + postponedTicksMin * this.#tickMs
+    if (isSet) return
+    this.#wakeMs = wakeMs
+    ctx.timer('wake', 'real', Math.max(0, wakeMs - nowMs))
+  }
 }

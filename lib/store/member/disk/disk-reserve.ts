@@ -1,159 +1,113 @@
-// Room: the space that is set aside on this member's disk for what its log is yet to hold.
+// The disk reserve is space that a member allocates in advance for its log.
 //
-// Guarantee: nothing is taken into the log, proposed here or appended by a leader, unless there is room to save it, so that a
-// disk that fills up fails no save. Over a full disk a member goes on: it votes, follows and leads out of the part that is kept for
-// hard states, serves reads, refuses writes, definitely, and tries to get room again. If it leads, it hands over to a member
-// that has some.
-// Not guaranteed: that a member without room keeps up. It acknowledges nothing it cannot save, and the others go on without it.
+// An entry is only given to Raft if the reserve has space for it, so a disk that fills up never fails a save. A member
+// with a full disk rejects writes definitely. It still serves reads, and it votes, follows and leads by using the
+// emergency part of the reserve.
 
 import { disk } from '../../../io/disk/index.js'
-import { ask, type Context, type Flow, type Refusal, refuse, sleep } from '../../../runtime/actor/index.js'
-import type { Message } from '../../raft/index.js'
-import { raftNow } from '../consensus/ticker.js'
-import type { Replica } from '../member.js'
-import type { StoreMemberProtocol } from '../protocol.js'
-import { fileTimeoutMs } from '../snapshots/file-io.js'
-import { tellRoom } from './full-disks.js'
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
+import { diskTimeoutMs } from '../config.js'
+import type { MemberContext } from '../context.js'
 
-export interface Room {
-  readonly goalBytes: number
-  bytes: number // What may be saved for sure.
-  isFull: boolean // The disk had less than was asked for.
-  isAsking: boolean
-  wantedBytes: number // Beyond what there was, since it was last asked for.
-  spentBytes: number // Since it was last asked for.
-  takenBytes: number // Entries that Raft has accepted and that this batch will save.
-  readonly held: Message[] // Appends that wait until there is room.
-  heldBytes: number
-}
-
-type MemberContext = Context<StoreMemberProtocol, any>
-
-export const roomBytesDefault = 2 << 20
-/** No write may use it: hard states, snapshot marks and what makes space again must still find room. */
-const keptBytesMax = 256 << 10
-/** Below this a member says nothing more that it would have to save: a batch with a hard state that begins a segment takes 500 bytes. */
-const muteBytes = 1 << 10
+const targetBytesDefault = 2 << 20
+/**
+ * Ordinary writes may not use the emergency part. It is for hard states, snapshot markers and commands that free space.
+ */
+const emergencyBytesMax = 256 << 10
+/** Below this size the reserve counts as exhausted. A hard state that starts a new segment takes 500 bytes. */
+const usableBytesMin = 1 << 10
 const batchOverheadBytes = 512
-const entryOverheadBytes = 64
-/** A leader sends what is dropped here again. */
-const heldBytesMax = 32 << 20
-const retryMs = 1_000
-const hasRoomTimeoutMs = 1_000
+export const refillRetryMs = 1_000
 
-export const newRoom = (goalBytes: number): Room => ({
-  goalBytes,
-  bytes: 0,
-  isFull: false,
-  isAsking: false,
-  wantedBytes: 0,
-  spentBytes: 0,
-  takenBytes: 0,
-  held: [],
-  heldBytes: 0
-})
+export class DiskReserve {
+  readonly #targetBytes: number
+  readonly #emergencyBytes: number
+  /** The number of bytes that can certainly be saved. */
+  #availableBytes = 0
+  /** The size of the entries that Raft has accepted and that the current batch will save. */
+  #claimedBytes = 0
+  /** The largest demand that did not fit since the last refill started. */
+  #requestedBytes = 0
+  /** The number of bytes saved since the last refill started. */
+  #spentBytes = 0
+  #isDiskFull = false
 
-const keptBytes = ({ goalBytes }: Room): number => Math.min(keptBytesMax, goalBytes >> 1)
-
-/** etcd's words for a database over its quota. */
-export const noSpaceLeft = (): Refusal => refuse('no space', 'etcdserver: mvcc: database space exceeded')
-
-/**
- * Whether so many bytes of entries may go into the log now. Over a full disk half of what is kept is for those: who calls
- * has refused all writes by then, and what is left, as a compaction, is to make space.
- */
-export function hasRoomFor(room: Room, entriesBytes: number): boolean {
-  const needed = room.takenBytes + entriesBytes + batchOverheadBytes
-  if (needed <= room.bytes - (room.isFull ? keptBytes(room) / 2 : keptBytes(room))) return true
-  room.wantedBytes = Math.max(room.wantedBytes, needed)
-  return false
-}
-
-/** Too little is left even for votes. */
-export const isMute = ({ bytes }: Room): boolean => bytes < muteBytes
-
-/**
- * A message of another member: taken, kept for when there is room, or dropped, as if the network had lost it. Over a full disk it takes
- * what half of the kept part has room for: where all disks are full, a leader that is elected needs its first entry committed, or
- * nobody reads (Raft §8).
- */
-export function stepWithin({ raft, room }: Replica, message: Message): void {
-  if (isMute(room)) return
-  const bytes = message.type === 'append' ? bytesOf(message) : 0
-  if (bytes === 0) return raft.step(message)
-  if (room.held.length === 0 && hasRoomFor(room, bytes)) {
-    room.takenBytes += bytes
-    return raft.step(message)
+  constructor(targetBytes = targetBytesDefault) {
+    this.#targetBytes = targetBytes
+    this.#emergencyBytes = Math.min(emergencyBytesMax, targetBytes >> 1)
   }
-  if (room.isFull || room.heldBytes + bytes > heldBytesMax) return
-  room.wantedBytes = Math.max(room.wantedBytes, room.heldBytes + bytes + batchOverheadBytes)
-  room.held.push(message)
-  room.heldBytes += bytes
-}
 
-const bytesOf = ({ entries }: Extract<Message, { type: 'append' }>): number =>
-  entries.reduce((sum, { data }) => sum + data.length + entryOverheadBytes, 0)
-
-/** All that Raft had to save is saved. */
-export function batchSaved({ room }: Replica): void {
-  room.takenBytes = 0
-}
-
-export function spend({ room }: Replica, bytes: number): void {
-  room.bytes -= bytes
-  room.spentBytes += bytes
-}
-
-export const isRoomDue = ({ room }: Replica): boolean =>
-  !room.isAsking && (room.isFull || room.bytes < room.goalBytes / 2 || room.wantedBytes > 0)
-
-/** Asks the disk for room, and again after a while if it has none. */
-export function* makeRoom(ctx: MemberContext, replica: Replica): Flow<void> {
-  const { room } = replica
-  const wasFull = room.isFull
-  room.isAsking = true
-  const isKnown = yield* askForRoom(ctx, room)
-  if (wasFull || room.isFull) tellRoom(ctx, replica)
-  raftNow(ctx, replica)
-  for (const message of room.held.splice(0)) {
-    room.heldBytes -= message.type === 'append' ? bytesOf(message) : 0
-    stepWithin(replica, message)
+  /** Whether the last refill got less space than it requested. */
+  get isDiskFull(): boolean {
+    return this.#isDiskFull
   }
-  if (room.isFull && replica.raft.isLeader) yield* handOver(ctx, replica)
-  if (!isKnown || room.isFull) yield* sleep('real', retryMs)
-  room.isAsking = false
-}
 
-/** False: the disk did not say. */
-export function* askForRoom(ctx: MemberContext, room: Room): Flow<boolean> {
-  const bytes = Math.max(room.goalBytes, 2 * room.wantedBytes + keptBytes(room))
-  room.wantedBytes = 0
-  room.spentBytes = 0
-  const answer = yield* ask(ctx.port(disk), fileTimeoutMs, 'reserve', { bytes })
-  if (!answer.ok) return false
-  room.bytes = answer.value.bytes - room.spentBytes // What was saved meanwhile may have been counted or not.
-  const isFull = answer.value.bytes < bytes
-  if (isFull !== room.isFull) ctx.log(isFull ? 'disk full' : 'disk has space again', { roomBytes: room.bytes })
-  room.isFull = isFull
-  return true
-}
-
-/** For one that begins a log: it must not begin what it cannot save. */
-export function* waitForRoom(ctx: MemberContext, room: Room): Flow<void> {
-  for (;;) {
-    yield* askForRoom(ctx, room)
-    if (room.bytes >= keptBytes(room)) return
-    yield* sleep('real', retryMs)
+  /** Whether too little space is left even for a vote. The member then stops taking part in Raft. */
+  get isExhausted(): boolean {
+    return this.#availableBytes < usableBytesMin
   }
-}
 
-function* handOver(ctx: MemberContext, replica: Replica): Flow<void> {
-  for (const other of replica.raft.membership.voters) {
-    if (other === ctx.self) continue
-    const answer = yield* ask(other as typeof ctx.self, hasRoomTimeoutMs, 'hasRoom')
-    if (!answer.ok || !answer.value || !replica.raft.isLeader || !replica.room.isFull) continue
-    ctx.log('hands over', { to: other, reason: 'its disk is full' })
-    raftNow(ctx, replica).transferLeadership(other)
-    return
+  get needsRefill(): boolean {
+    return this.#isDiskFull || this.#availableBytes < this.#targetBytes / 2 || this.#requestedBytes > 0
+  }
+
+  /**
+   * Returns whether entries of this size fit, and requests a refill if they do not. On a full disk, where client writes
+   * are already rejected, entries may use half of the emergency part. A compaction needs that, and so does a new
+   * leader's first entry, without which no reads can be served (Raft §8).
+   */
+  checkSpace(entriesBytes: number): boolean {
+    const bytes = this.#claimedBytes + entriesBytes
+    const protectedBytes = this.#isDiskFull ? this.#emergencyBytes / 2 : this.#emergencyBytes
+    if (bytes + batchOverheadBytes <= this.#availableBytes - protectedBytes) return true
+    this.requestSpace(bytes)
+    return false
+  }
+
+  /** Requests a refill that is large enough for entries of this size. */
+  requestSpace(entriesBytes: number): void {
+    this.#requestedBytes = Math.max(this.#requestedBytes, entriesBytes + batchOverheadBytes)
+  }
+
+  requestRefill(): void {
+    this.#requestedBytes ||= 1
+  }
+
+  /** Holds space for entries that Raft has accepted, until `clearClaims` is called at the end of the batch. */
+  claim(bytes: number): void {
+    this.#claimedBytes += bytes
+  }
+
+  clearClaims(): void {
+    this.#claimedBytes = 0
+  }
+
+  spend(bytes: number): void {
+    this.#availableBytes -= bytes
+    this.#spentBytes += bytes
+  }
+
+  /** Asks the disk for space. Returns false if the request failed, so that the state of the disk is unknown. */
+  *refill(ctx: MemberContext): Flow<boolean> {
+    const bytes = Math.max(this.#targetBytes, 2 * this.#requestedBytes + this.#emergencyBytes)
+    this.#requestedBytes = 0
+    this.#spentBytes = 0
+    const reply = yield* ask(ctx.port(disk), diskTimeoutMs, 'reserve', { bytes })
+    if (!reply.ok) return false
+    // The disk may not have counted the saves that happened during the request, so we subtract them.
+    this.#availableBytes = reply.value.bytes - this.#spentBytes
+    const isFull = reply.value.bytes < bytes
+    if (isFull !== this.#isDiskFull) ctx.log(isFull ? 'disk full' : 'disk has space again', { roomBytes: this.#availableBytes })
+    this.#isDiskFull = isFull
+    return true
+  }
+
+  /** Refills the reserve until it has at least the emergency part, which is enough to start a new log. */
+  *waitForSpace(ctx: MemberContext): Flow<void> {
+    for (;;) {
+      yield* this.refill(ctx)
+      if (this.#availableBytes >= this.#emergencyBytes) return
+      yield* sleep('real', refillRetryMs)
+    }
   }
 }

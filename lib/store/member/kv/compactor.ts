@@ -1,83 +1,100 @@
-// Compactor: decides when the leader compacts the history, by its age and by its size.
+// The compactor decides when the leader compacts the history, by its age and by its size.
 
-import type { Replica } from '../member.js'
-import { enterUnasked } from './writes.js'
+import { compactEveryMsDefault, type MemberConfig } from '../config.js'
+import type { Proposals } from '../consensus/proposals.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type { StateMachineView } from '../state-machine.js'
+import type { Quota } from './quota.js'
 
-const compactEveryMsDefault = 5 * 60_000
-/** Under load history does not wait for the clock: over this many revisions the leader forgets all but the newest. */
-const historyRevisionsMax = 60_000
-const historyRevisionsKept = 20_000
-/** And over so much of values, all but a quarter of it: a few hundred of the largest would fill the thread. */
-const historyBytesMaxDefault = 256 << 20
-/** With a small quota the history may take an eighth as much, but at least this. */
-const historyBytesMin = 16 << 20
-/** Beyond this size, the history also ages by the cluster's clock. Half of it stays for clients, which go by real time. */
-const agedHistoryBytesMax = 8 << 20
-
-interface CompactorOptions {
-  readonly compactEveryMs?: number
-  readonly historyBytesMax?: number
+interface Dependencies {
+  readonly config: MemberConfig
+  readonly raft: RaftView
+  readonly stateMachine: StateMachineView
+  readonly quota: Pick<Quota, 'bytesMax'>
+  readonly proposals: Pick<Proposals, 'enqueueInternal'>
 }
 
+/** Above this many revisions, the leader compacts without waiting for the interval. */
+const historyRevisionsMax = 60_000
+const historyRevisionsRetained = 20_000
+/**
+ * Above this size, the history is compacted to a quarter of it. A few hundred large values could otherwise fill the
+ * heap.
+ */
+const historyBytesMaxDefault = 256 << 20
+/** With a small quota, the history is limited to an eighth of the quota, but not to less than this. */
+const historyBytesMin = 16 << 20
+/**
+ * Above this size, the history also ages by the cluster's clock. Half of this size remains for clients, which use real
+ * time.
+ */
+const agedHistoryBytesMax = 8 << 20
+
 export class Compactor {
-  readonly everyMs: number
-  readonly #options: CompactorOptions
-  /** The newest revision at the last call of `compactOld`. */
-  #oldRevision = 0
-  /** What was old at that call, and the term in which this member has proposed to compact it. */
+  readonly #deps: Dependencies
+  /** The store's revision at the last call of `compactOld`. */
+  #previousRevision = 0
+  /** The revision that is due for periodic compaction, and the term in which this member proposed that, if it has. */
   #due = { revision: 0, term: 0 }
-  /** The newest revision at that cluster time. */
-  #aging = { revision: 0, clusterMs: 0 }
-  /** What `compactExcess` has proposed last. */
-  #proposed = 0
+  /** The store's revision at the start of the current interval of the cluster's clock. */
+  #intervalStart = { revision: 0, clusterMs: 0 }
+  /** The last revision that was proposed for compaction because the history was too large. */
+  #proposedRevision = 0
 
-  constructor(options: CompactorOptions) {
-    this.#options = options
-    this.everyMs = options.compactEveryMs ?? compactEveryMsDefault
+  constructor(deps: Dependencies) {
+    this.#deps = deps
   }
 
-  /** The member calls this after each `everyMs` of real time. */
-  compactOld(replica: Replica): void {
-    this.#due = { revision: this.#oldRevision, term: 0 }
-    this.#oldRevision = replica.mvcc.revision
-    if (replica.raft.isLeader) this.#compactDue(replica)
+  /** Compacts the history from before the previous call. The `compact` timer calls this on every member. */
+  compactOld(): void {
+    const { raft, stateMachine } = this.#deps
+    this.#due = { revision: this.#previousRevision, term: 0 }
+    this.#previousRevision = stateMachine.mvcc.revision
+    if (raft.isLeader) this.#compactDue()
   }
 
-  /** If the time came during an election, the next leader catches up. Clients count on history to end after two intervals. */
-  #compactDue(replica: Replica): void {
-    const { revision, term } = this.#due
-    if (revision <= replica.mvcc.compactRevision || term === replica.raft.term) return
-    this.#due.term = replica.raft.term
-    enterUnasked(replica, { type: 'compact', revision })
-  }
-
-  /** The member calls this after each batch. */
-  compactExcess(replica: Replica, clusterMs: number): void {
-    const { mvcc, raft, quota } = replica
+  /** Compacts the history if it is over a limit. The member calls this after each batch of messages. */
+  compactExcess(clusterMs: number): void {
+    const { config, raft, stateMachine, quota, proposals } = this.#deps
     if (!raft.isLeader) return
-    this.#compactDue(replica)
-    this.#compactAged(replica, clusterMs)
-    const known = Math.max(mvcc.compactRevision, this.#proposed)
-    let revision = mvcc.revision - known > historyRevisionsMax ? mvcc.revision - historyRevisionsKept : 0
-    const bytesMax = this.#options.historyBytesMax ?? Math.min(historyBytesMaxDefault, Math.max(historyBytesMin, quota.bytesMax / 8))
-    if (mvcc.keyspace.logBytes > bytesMax && known === mvcc.compactRevision)
+    this.#compactDue()
+    this.#compactByClusterClock(clusterMs)
+    const { mvcc } = stateMachine
+    const oldest = Math.max(mvcc.compactRevision, this.#proposedRevision)
+    let revision = mvcc.revision - oldest > historyRevisionsMax ? mvcc.revision - historyRevisionsRetained : 0
+    const bytesMax = config.historyBytesMax ?? Math.min(historyBytesMaxDefault, Math.max(historyBytesMin, quota.bytesMax / 8))
+    if (mvcc.keyspace.logBytes > bytesMax && oldest === mvcc.compactRevision)
       revision = Math.max(revision, Math.min(mvcc.revision, mvcc.keyspace.revisionWithin(bytesMax / 4)))
-    if (revision <= known) return
-    this.#proposed = revision
-    enterUnasked(replica, { type: 'compact', revision })
+    if (revision <= oldest) return
+    this.#proposedRevision = revision
+    proposals.enqueueInternal({ type: 'compact', revision })
   }
 
   /**
-   * Five real minutes may hold days of history when the clock is advanced or scaled, and snapshots and the log grow with the history.
-   * An interval that was asked for stays one of real time: a test that advances the clock still checks all of its history.
+   * If a compaction became due during an election, the next leader proposes it. Clients rely on the history ending
+   * after two intervals.
    */
-  #compactAged(replica: Replica, clusterMs: number): void {
-    const { mvcc } = replica
-    const aging = this.#aging
-    if (this.#options.compactEveryMs !== undefined || clusterMs - aging.clusterMs < this.everyMs) return
-    this.#aging = { revision: mvcc.revision, clusterMs }
+  #compactDue(): void {
+    const { raft, stateMachine, proposals } = this.#deps
+    const { revision, term } = this.#due
+    if (revision <= stateMachine.mvcc.compactRevision || term === raft.term) return
+    this.#due.term = raft.term
+    proposals.enqueueInternal({ type: 'compact', revision })
+  }
+
+  /**
+   * Five real minutes may hold days of history when the clock is advanced or scaled, and snapshots and the log grow
+   * with the history. A configured interval only counts real time, so that a test that advances the clock can still
+   * check all of its history.
+   */
+  #compactByClusterClock(clusterMs: number): void {
+    const { config, stateMachine, proposals } = this.#deps
+    const start = this.#intervalStart
+    if (config.compactEveryMs !== undefined || clusterMs - start.clusterMs < compactEveryMsDefault) return
+    const { mvcc } = stateMachine
+    this.#intervalStart = { revision: mvcc.revision, clusterMs }
     if (mvcc.keyspace.logBytes <= agedHistoryBytesMax) return
-    const revision = Math.min(aging.revision, mvcc.keyspace.revisionWithin(agedHistoryBytesMax / 2))
-    if (revision > mvcc.compactRevision) enterUnasked(replica, { type: 'compact', revision })
+    const revision = Math.min(start.revision, mvcc.keyspace.revisionWithin(agedHistoryBytesMax / 2))
+    if (revision > mvcc.compactRevision) proposals.enqueueInternal({ type: 'compact', revision })
   }
 }

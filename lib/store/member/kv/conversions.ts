@@ -1,26 +1,31 @@
-// Answers: between the store's protocol (lib/store/storage) and the state machine's own terms (lib/store/mvcc).
+// Converts between the store's protocol (lib/store/storage) and the state machine's commands and results
+// (lib/store/mvcc).
 
 import { type Refusal, refuse } from '../../../runtime/actor/index.js'
 import { isPacked, packed, unpacked, unpackedBytes } from '../../../runtime/std/index.js'
-import type { CommandResult, Compare, Failure, FailureCode, KeyValue, Mvcc, Op, OpResult, Txn } from '../../mvcc/index.js'
-import { hasPackedValue, misfitOfOps, txnOpsMaxDefault, unpackedValueBytesOf } from '../../mvcc/index.js'
-import type {
-  StoreAlarm,
-  StoreAuthAnswer,
-  StoreCompare,
-  StoreLeaseGrant,
-  StoreOp,
-  StoreOpResult,
-  StoreRange,
-  StoreRangeAnswer,
-  StoreRefusalCode,
-  StoreToken,
-  StoreTxn,
-  StoreTxnAnswer
-} from '../../storage/index.js'
+import {
+  type CommandResult,
+  type Compare,
+  type Failure,
+  type FailureCode,
+  hasPackedValue,
+  type KeyValue,
+  type Mvcc,
+  misfitOfOps,
+  type Op,
+  type OpResult,
+  type Txn,
+  txnOpsMaxDefault,
+  unpackedValueBytesOf
+} from '../../mvcc/index.js'
+import type { StoreCompare, StoreOp, StoreOpResult, StoreRange, StoreRangeAnswer, StoreRefusalCode, StoreTxn } from '../../storage/index.js'
+import type { CommandResponse } from '../protocol.js'
 
-/** The code of a refusal is the protocol's word; its detail is etcd's text, which clients of etcd compare. */
-const codes: Readonly<Record<FailureCode, StoreRefusalCode>> = {
+/**
+ * Maps the state machine's failure codes to the protocol's. The detail of a rejection remains etcd's text, which etcd's
+ * clients compare.
+ */
+const rejectionCodes: Readonly<Record<FailureCode, StoreRefusalCode>> = {
   compacted: 'compacted',
   future: 'future revision',
   emptyKey: 'empty key',
@@ -52,42 +57,33 @@ const codes: Readonly<Record<FailureCode, StoreRefusalCode>> = {
   tooManyOfAuth: 'too many of auth'
 }
 
-export const refusalOf = ({ code, message }: Failure): Refusal => refuse(codes[code], message)
+export const toRejection = ({ code, message }: Failure): Refusal => refuse(rejectionCodes[code], message)
 
-export function rangeAnswer(mvcc: Mvcc, query: StoreRange): StoreRangeAnswer | Refusal {
+export function readRange(mvcc: Mvcc, query: StoreRange): StoreRangeAnswer | Refusal {
   const result = mvcc.range(query)
-  if ('type' in result) return refusalOf(result)
-  const page = query.bytesMax === undefined ? result.kvs : firstBytes(result.kvs, query.bytesMax)
-  const kvs = query.packed === true ? page : asTheyWere(page)
+  if ('type' in result) return toRejection(result)
+  const page = query.bytesMax === undefined ? result.kvs : limitToBytes(result.kvs, query.bytesMax)
+  const kvs = query.packed === true ? page : unpackValues(page)
   return { kvs, count: result.count, more: result.more || page.length < result.kvs.length, revision: mvcc.revision }
 }
 
-function firstBytes(kvs: readonly KeyValue[], bytesMax: number): readonly KeyValue[] {
+function limitToBytes(kvs: readonly KeyValue[], bytesMax: number): readonly KeyValue[] {
   let count = 0
   for (let bytes = 0; count < kvs.length && bytes < bytesMax; count++) bytes += unpackedValueBytesOf(kvs[count] as KeyValue)
   return kvs.slice(0, count)
 }
 
-/** With values as they were before they were packed; the same if none was. */
-export const asTheyWere = (kvs: readonly KeyValue[]): readonly KeyValue[] => (kvs.some(hasPackedValue) ? kvs.map(asItWas) : kvs)
+/** Unpacks all packed values. Returns the same array if there are none. */
+export const unpackValues = (kvs: readonly KeyValue[]): readonly KeyValue[] => (kvs.some(hasPackedValue) ? kvs.map(unpackValue) : kvs)
 
-export const asItWas = (kv: KeyValue): KeyValue => (hasPackedValue(kv) ? { ...kv, value: unpacked(kv.value) } : kv)
+export const unpackValue = (kv: KeyValue): KeyValue => (hasPackedValue(kv) ? { ...kv, value: unpacked(kv.value) } : kv)
 
-/** What each command of a client is answered with. */
-export type CommandAnswer =
-  | StoreTxnAnswer
-  | StoreLeaseGrant
-  | { readonly alarms: readonly StoreAlarm[]; readonly revision: number }
-  | StoreAuthAnswer
-  | StoreToken
-  | { readonly revision: number }
-
-export function answerOf(result: CommandResult, revision: number): CommandAnswer | Refusal {
+export function toCommandResponse(result: CommandResult, revision: number): CommandResponse | Refusal {
   switch (result.type) {
     case 'failed':
-      return refusalOf(result)
+      return toRejection(result)
     case 'txn':
-      return { succeeded: result.succeeded, revision, results: result.results.map(opAnswer) }
+      return { succeeded: result.succeeded, revision, results: result.results.map(toOpResponse) }
     case 'leaseGrant':
       return { id: result.id, ttlSeconds: result.ttlSeconds, revision }
     case 'alarm':
@@ -97,39 +93,39 @@ export function answerOf(result: CommandResult, revision: number): CommandAnswer
   }
 }
 
-export function txnOf({ compares, success, failure, packed: arePacked = false }: StoreTxn): Txn {
-  const opOf = (op: StoreOp): Op => {
-    if (op.type === 'txn') return txnOf({ ...op, packed: arePacked })
-    // What only looks as if it was packed is not to be taken for it.
+export function toTxnCommand({ compares, success, failure, packed: arePacked = false }: StoreTxn): Txn {
+  const toOp = (op: StoreOp): Op => {
+    if (op.type === 'txn') return toTxnCommand({ ...op, packed: arePacked })
+    // A plain value that happens to look packed is packed, so that unpacking returns the original bytes.
     if (op.type === 'put' && !arePacked && isPacked(op.value)) return { ...op, value: packed(op.value) } as Op
     return op as Op
   }
-  return { type: 'txn', compares: compares.map(compareOf), success: success.map(opOf), failure: failure.map(opOf) }
+  return { type: 'txn', compares: compares.map(toCompare), success: success.map(toOp), failure: failure.map(toOp) }
 }
 
-function compareOf(compare: StoreCompare): Compare {
+function toCompare(compare: StoreCompare): Compare {
   const { key, end, result } = compare
   if (compare.target === 'value') return { key, end, result, target: 'value', value: compare.operand }
   return { key, end, result, target: compare.target, number: compare.operand }
 }
 
-function opAnswer(result: OpResult): StoreOpResult {
+function toOpResponse(result: OpResult): StoreOpResult {
   switch (result.type) {
     case 'put':
-      return result.prev === undefined ? { type: 'put' } : { type: 'put', prev: asItWas(result.prev) }
+      return result.prev === undefined ? { type: 'put' } : { type: 'put', prev: unpackValue(result.prev) }
     case 'delete':
-      return { type: 'delete', deleted: result.deleted, prevs: asTheyWere(result.prevs) }
+      return { type: 'delete', deleted: result.deleted, prevs: unpackValues(result.prevs) }
     case 'range':
-      return { type: 'range', kvs: asTheyWere(result.kvs), count: result.count, more: result.more }
+      return { type: 'range', kvs: unpackValues(result.kvs), count: result.count, more: result.more }
     case 'txn':
-      return { type: 'txn', succeeded: result.succeeded, results: result.results.map(opAnswer) }
+      return { type: 'txn', succeeded: result.succeeded, results: result.results.map(toOpResponse) }
   }
 }
 
-/** Why a transaction cannot be a command, before it is proposed: nothing malformed enters the log. */
-export function misfitOfTxn(txn: Txn, bytesMax: number): Refusal | undefined {
-  const misfit = misfitOfOps(txn, txnOpsMaxDefault)
-  if (misfit !== undefined) return refusalOf(misfit)
+/** Validates a transaction before it is proposed, so that no malformed command enters the log. */
+export function validateTxn(txn: Txn, bytesMax: number): Refusal | undefined {
+  const failure = misfitOfOps(txn, txnOpsMaxDefault)
+  if (failure !== undefined) return toRejection(failure)
   return bytesOfTxn(txn) > bytesMax ? refuse('request too large', 'etcdserver: request is too large') : undefined
 }
 

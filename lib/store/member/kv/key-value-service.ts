@@ -1,47 +1,74 @@
-// Requests: what clients ask of keys: reads, of this member's state, and writes, which go into the log.
+// Handles requests for keys, like etcd's KV service. Reads are served from this member's state, and writes go through
+// the log.
 
-import { ask, refuse } from '../../../runtime/actor/index.js'
+import { ask, type Refusal } from '../../../runtime/actor/index.js'
 import { isVoterOf } from '../../raft/index.js'
-import type { StoreAsked, StoreRange, StoreTxn } from '../../storage/index.js'
-import { misfitOfRead } from '../auth/access-control.js'
-import { addRead } from '../consensus/linearizable-reads.js'
-import type { Replica } from '../member.js'
-import { misfitOfTxn, rangeAnswer, txnOf } from './conversions.js'
-import { type HasReplica, type MemberTurn, starting, toLeader, write } from './writes.js'
+import type { AccessControl } from '../auth/access-control.js'
+import type { MemberConfig } from '../config.js'
+import { forwardToLeader } from '../consensus/forwarding.js'
+import type { LinearizableReads } from '../consensus/linearizable-reads.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type { BodyOf, ContextFor, ReadonlyContext, ResponseTo, ResultFor } from '../context.js'
+import type { DiskReserve } from '../disk/disk-reserve.js'
+import type { StateMachineView } from '../state-machine.js'
+import { readRange, toTxnCommand, validateTxn } from './conversions.js'
+import type { Writes } from './writes.js'
 
-interface Member extends HasReplica {
-  readonly args: { readonly txnBytesMax?: number }
+interface Dependencies {
+  readonly config: MemberConfig
+  readonly raft: RaftView
+  readonly stateMachine: StateMachineView
+  readonly access: Pick<AccessControl, 'checkRead'>
+  readonly reads: Pick<LinearizableReads, 'confirmKeyRead' | 'hasCaughtUp'>
+  readonly writes: Pick<Writes, 'submit'>
+  readonly reserve: Pick<DiskReserve, 'isDiskFull'>
 }
 
-const txnBytesMaxDefault = 4 << 20 // Above the apiserver's own limit of 3 MiB a body.
+/** This is above the API server's own limit of 3 MiB for a request body. */
+const txnBytesMaxDefault = 4 << 20
 
-export const keyHandlers = {
-  range(ctx: MemberTurn, { replica }: Member, query: StoreRange & StoreAsked): any {
-    if (replica === undefined) return starting()
-    if (query.serializable === true && replica.reads.isCurrent) return misfitOfRead(ctx, replica, query) ?? rangeAnswer(replica.mvcc, query)
-    if (isBehind(replica, ctx.from)) return toLeader(replica, leader => ask(leader, ctx.leftMs, 'range', query))
-    const later = ctx.defer()
-    if (!addRead(replica, { kind: 'range', query, later })) ctx.answer(later, refuse('overloaded', 'too many reads wait'))
-    return later
-  },
-  revision(ctx: MemberTurn, { replica }: Member): any {
-    if (replica === undefined) return starting()
-    if (isBehind(replica, ctx.from)) return toLeader(replica, leader => ask(leader, ctx.leftMs, 'revision'))
-    const later = ctx.defer()
-    if (!addRead(replica, { kind: 'revision', later })) ctx.answer(later, refuse('overloaded', 'too many reads wait'))
-    return later
-  },
-  txn(ctx: MemberTurn, { args, replica }: Member, request: StoreTxn & StoreAsked): any {
-    if (replica === undefined) return starting()
-    const txn = request.mayUseReserve === true ? { ...txnOf(request), mayUseReserve: true } : txnOf(request)
-    return misfitOfTxn(txn, args.txnBytesMax ?? txnBytesMaxDefault) ?? write(ctx, replica, txn, request.caller)
-  },
-  compact(ctx: MemberTurn, { replica }: Member, { revision, caller }: { readonly revision: number } & StoreAsked): any {
-    // Below 0 is as 0: gone since the beginning.
-    return replica === undefined ? starting() : write(ctx, replica, { type: 'compact', revision: Math.max(0, revision) }, caller)
+export class KeyValueService {
+  readonly #deps: Dependencies
+
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+  }
+
+  txn(ctx: ContextFor<'txn'>, request: BodyOf<'txn'>): ResultFor<'txn'> {
+    const { config, writes } = this.#deps
+    const txn = request.mayUseReserve === true ? { ...toTxnCommand(request), mayUseReserve: true } : toTxnCommand(request)
+    return validateTxn(txn, config.txnBytesMax ?? txnBytesMaxDefault) ?? writes.submit(ctx, txn, request.caller)
+  }
+
+  compact(ctx: ContextFor<'compact'>, { revision, caller }: BodyOf<'compact'>): ResultFor<'compact'> {
+    // A negative revision is treated like 0, which always counts as compacted already.
+    return this.#deps.writes.submit(ctx, { type: 'compact', revision: Math.max(0, revision) }, caller)
+  }
+
+  range(ctx: ContextFor<'range'>, query: BodyOf<'range'>): ResultFor<'range'> {
+    const { raft, reads } = this.#deps
+    if (query.serializable === true && reads.hasCaughtUp) return this.#readLocally(ctx, query)
+    if (this.#mustForwardRead(ctx.from)) return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'range', query))
+    return reads.confirmKeyRead(ctx, reply => ctx.answer(reply, this.#readLocally(ctx, query)))
+  }
+
+  revision(ctx: ContextFor<'revision'>): ResultFor<'revision'> {
+    const { raft, stateMachine, reads } = this.#deps
+    if (this.#mustForwardRead(ctx.from)) return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'revision'))
+    return reads.confirmKeyRead(ctx, reply => ctx.answer(reply, { revision: stateMachine.mvcc.revision }))
+  }
+
+  #readLocally(ctx: ReadonlyContext, query: BodyOf<'range'>): ResponseTo<'range'> | Refusal {
+    const { stateMachine, access } = this.#deps
+    return access.checkRead(ctx, query) ?? readRange(stateMachine.mvcc, query)
+  }
+
+  /**
+   * A follower with a full disk accepts no entries, so a linearizable read would never stop waiting for them. A read
+   * that another voter has forwarded is not forwarded again.
+   */
+  #mustForwardRead(sender: string): boolean {
+    const { raft, reserve } = this.#deps
+    return reserve.isDiskFull && !raft.isLeader && raft.leader !== null && !isVoterOf(raft.membership, sender)
   }
 }
-
-/** Without room it takes no entries: a linearizable read would wait for those it lacks. Who asks for another member is not passed on again. */
-const isBehind = ({ raft, room }: Replica, from: string): boolean =>
-  room.isFull && !raft.isLeader && raft.leader !== null && !isVoterOf(raft.membership, from)

@@ -1,68 +1,92 @@
-// Quota: how much a store may hold, as etcd's --quota-backend-bytes. The leader checks each command before it enters the log.
+// The quota limits how much a store may hold, like etcd's --quota-backend-bytes. The leader checks each command before
+// it enters the log.
 //
-// Clients of etcd's API get etcd's rule. All versions that can still be read count. A write that would exceed the quota is rejected, and
-// raises the alarm NOSPACE, which is in the log and makes every member reject puts until a client lowers it.
+// Clients of etcd's API get etcd's rule. All versions that can still be read count. A write that would exceed the quota
+// is rejected and raises the NOSPACE alarm, which is in the log and makes every member reject puts until a client
+// clears it.
 //
-// kabuki's own actors get a rule that needs no administrator. Only the current versions count, since the leader bounds the history by
-// compaction. Once they reach the quota, the store is full: it rejects what would grow it, until deletes make room. Small writes that keep
-// the cluster running may use a reserve beyond the quota.
+// kabuki's own actors get a rule that needs no administrator. Only the current versions count, since the leader bounds
+// the history by compaction. Once they reach the quota, the store rejects writes that would grow it, until deletes free
+// some space. Small writes that keep the cluster running may use a reserve beyond the quota.
 
 import { type Refusal, refuse } from '../../../runtime/actor/index.js'
 import { unpackedBytes } from '../../../runtime/std/index.js'
 import { type Command, costOf, liveBytesOf, type Mvcc, type Op } from '../../mvcc/index.js'
-import { noSpaceLeft } from '../disk/disk-reserve.js'
-import type { Replica } from '../member.js'
-import { refusalOf } from './conversions.js'
+import type { MemberConfig } from '../config.js'
+import type { Proposals } from '../consensus/proposals.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type { Proposal } from '../protocol.js'
+import { noSpaceLeft } from '../rejections.js'
+import type { StateMachineView } from '../state-machine.js'
+import { toRejection } from './conversions.js'
 
-/** As etcd's default. */
+interface Dependencies {
+  readonly config: MemberConfig
+  readonly raft: RaftView
+  readonly stateMachine: StateMachineView
+  readonly proposals: Pick<Proposals, 'queuedBytes' | 'enqueueInternal'>
+}
+
+/** etcd has the same default. */
 export const quotaBytesDefault = 2 * 2 ** 30
 const reserveBytes = 32 << 20
-/** The most that one write may take of the reserve: enough for a status or a Node. */
+/** The most that one write may take from the reserve. It is enough for a status or a Node. */
 const reservedWriteBytesMax = 8 << 10
 
-export interface Quota {
+export class Quota {
   readonly bytesMax: number
-  /** The term in which this leader proposed the alarm that is not applied yet. */
-  raisingTerm: number
-}
+  readonly #deps: Dependencies
+  /** The term in which this leader proposed a NOSPACE alarm that is not applied yet, or 0 if there is none. */
+  #pendingAlarmTerm = 0
 
-export const newQuota = (bytesMax: number): Quota => ({ bytesMax, raisingTerm: 0 })
-
-type Counted = Pick<Replica, 'quota' | 'mvcc' | 'commands' | 'raft'>
-
-export const isOverQuota = ({ quota, mvcc }: Pick<Replica, 'quota' | 'mvcc'>): boolean => mvcc.keyspace.liveBytes >= quota.bytesMax
-
-/** Returns why the leader rejects a command of one of kabuki's actors. */
-export function misfitOfOwnQuota(
-  { quota, mvcc, commands, raft }: Counted,
-  command: Command & { readonly mayUseReserve?: boolean }
-): Refusal | undefined {
-  const barred = barredBy(mvcc, command)
-  const usedBytes = mvcc.keyspace.liveBytes + commands.bytes + raft.uncommittedBytes
-  if (barred !== undefined || usedBytes < quota.bytesMax) return barred
-  const growth = command.type === 'txn' || command.type === 'put' ? growthOf(mvcc, command) : costOf(command)
-  const fitsReserve = growth <= reservedWriteBytesMax && mvcc.keyspace.liveBytes < quota.bytesMax + reserveBytes
-  if (growth <= 0 || (command.mayUseReserve === true && fitsReserve)) return undefined
-  return refuse('over quota', `${noSpaceLeft().detail}: the store has reached its quota of ${Math.round(quota.bytesMax / 2 ** 20)} MiB`)
-}
-
-/** Returns why the leader rejects a command of a client of etcd's API. `raise` proposes the alarm. */
-export function misfitOfEtcdQuota({ quota, mvcc, commands, raft }: Counted, command: Command, raise: () => void): Refusal | undefined {
-  const barred = barredBy(mvcc, command)
-  if (barred !== undefined) return barred
-  const cost = costOf(command)
-  if (cost === 0 || mvcc.keyspace.bytes + commands.bytes + cost <= quota.bytesMax) return undefined
-  if (quota.raisingTerm !== raft.term) {
-    quota.raisingTerm = raft.term
-    raise()
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+    this.bytesMax = deps.config.quotaBytes ?? quotaBytesDefault
   }
-  return noSpaceLeft()
+
+  get isReached(): boolean {
+    return this.#deps.stateMachine.mvcc.keyspace.liveBytes >= this.bytesMax
+  }
+
+  /** Checks a command from one of kabuki's own actors. */
+  checkInternalWrite(command: Proposal): Refusal | undefined {
+    const { raft, stateMachine, proposals } = this.#deps
+    const { mvcc } = stateMachine
+    const rejection = checkAlarms(mvcc, command)
+    const usedBytes = mvcc.keyspace.liveBytes + proposals.queuedBytes + raft.uncommittedBytes
+    if (rejection !== undefined || usedBytes < this.bytesMax) return rejection
+    const growth = command.type === 'txn' || command.type === 'put' ? growthOf(mvcc, command) : costOf(command)
+    const fitsReserve = growth <= reservedWriteBytesMax && mvcc.keyspace.liveBytes < this.bytesMax + reserveBytes
+    if (growth <= 0 || (command.mayUseReserve === true && fitsReserve)) return undefined
+    return refuse('over quota', `${noSpaceLeft().detail}: the store has reached its quota of ${Math.round(this.bytesMax / 2 ** 20)} MiB`)
+  }
+
+  /**
+   * Checks a command from a client of etcd's API. If it exceeds the quota, this proposes an alarm for the member
+   * `self`.
+   */
+  checkExternalWrite(command: Command, self: string): Refusal | undefined {
+    const { raft, stateMachine, proposals } = this.#deps
+    const rejection = checkAlarms(stateMachine.mvcc, command)
+    if (rejection !== undefined) return rejection
+    const cost = costOf(command)
+    if (cost === 0 || stateMachine.mvcc.keyspace.bytes + proposals.queuedBytes + cost <= this.bytesMax) return undefined
+    if (this.#pendingAlarmTerm !== raft.term) {
+      this.#pendingAlarmTerm = raft.term
+      proposals.enqueueInternal({ type: 'alarm', action: 'activate', member: self, alarm: 'noSpace' })
+    }
+    return noSpaceLeft()
+  }
+
+  handleAlarmApplied(): void {
+    this.#pendingAlarmTerm = 0
+  }
 }
 
-/** It would be refused once applied: it need not enter the log. */
-function barredBy({ alarms }: Mvcc, command: Command): Refusal | undefined {
-  const misfit = alarms.size === 0 ? undefined : alarms.misfit(command)
-  return misfit === undefined ? undefined : refusalOf(misfit)
+/** A command that a raised alarm forbids would fail when it is applied, so it need not enter the log. */
+function checkAlarms({ alarms }: Mvcc, command: Command): Refusal | undefined {
+  const failure = alarms.size === 0 ? undefined : alarms.misfit(command)
+  return failure === undefined ? undefined : toRejection(failure)
 }
 
 /** Returns how much the current versions would grow. A transaction counts with its larger branch. */

@@ -1,191 +1,179 @@
-// Watching: the streams of a member's watchers. The hub (lib/store/mvcc) decides what each gets; here it is pushed, and a
-// stream without credit is paused until it has some.
+// Manages the streams of a member's watches. The `WatchHub` of lib/store/mvcc decides which events each watch gets.
+// This class sends them, and pauses a stream while it has no credit.
 //
-// Guarantee: progress told is true. A watch is told a revision only when it was handed everything up to it, in order on its own
-// stream, so that nothing at or before it is still to come. One that is behind is told when it has caught up: etcd's told
-// it before (etcd #15220).
+// A progress notification for a revision is only sent after all events up to that revision, on the same stream. A watch
+// that is behind gets its notification when it has caught up. etcd once sent it too early (etcd #15220).
 
-import { type Context, type Refusal, refuse, type Sink } from '../../../runtime/actor/index.js'
+import { type Refusal, refuse, type Sink } from '../../../runtime/actor/index.js'
 import { type Event, hasPackedValue, type Mvcc, type WatchDelivery, WatchHub } from '../../mvcc/index.js'
-import type { StoreAsked, StoreWatch, StoreWatchBatch } from '../../storage/index.js'
-import { misfitOfNeed, type Need } from '../auth/access-control.js'
-import type { Replica } from '../member.js'
-import { asItWas } from './conversions.js'
-import { type HasReplica, type MemberTurn, starting } from './writes.js'
+import type { StoreWatchBatch } from '../../storage/index.js'
+import type { AccessControl } from '../auth/access-control.js'
+import type { BodyOf, ContextFor, MemberContext, ResponseTo, ResultFor } from '../context.js'
+import type { StateMachineView } from '../state-machine.js'
+import { unpackValue } from './conversions.js'
 
 interface Watch {
   readonly id: string
   readonly sink: Sink<StoreWatchBatch>
   readonly group: string | undefined
-  readonly isNotified: boolean
-  readonly takesPacked: boolean
-  readonly restMs: number
-  /** Since the last turn of the progress timer. */
-  isQuiet: boolean
+  readonly wantsProgress: boolean
+  readonly acceptsPacked: boolean
+  /** How long the watch is paused each time that it has caught up, so that its client gets fewer and larger batches. */
+  readonly throttleMs: number
+  /** Whether the watch has had no events since the `progress` timer last fired. */
+  isIdle: boolean
 }
 
-export interface Watching {
-  readonly hub: WatchHub
-  readonly watches: Map<string, Watch>
-  readonly bySink: Map<Sink<unknown>, Watch>
-  /** To be told their progress as soon as they have everything. */
-  readonly asked: Set<Watch>
-  /** Those that rest, and until when. */
-  readonly resting: Map<Watch, number>
-  idLast: number
+interface Dependencies {
+  readonly stateMachine: StateMachineView
+  readonly access: Pick<AccessControl, 'check'>
 }
 
-const watchersMax = 10_000
-const restSlackMs = 0.5 // A timer may fire a little before its time.
-/** As etcd's --experimental-watch-progress-notify-interval. */
-export const progressEveryMsDefault = 10 * 60_000
+const watchesMax = 10_000
+/** A timer may fire this much too early. */
+const slackMs = 0.5
 
-export const newWatching = (mvcc: Mvcc): Watching => ({
-  hub: new WatchHub(mvcc),
-  watches: new Map(),
-  bySink: new Map(),
-  asked: new Set(),
-  resting: new Map(),
-  idLast: 0
-})
+export class Watches {
+  readonly #deps: Dependencies
+  readonly #hub: WatchHub
+  readonly #byId = new Map<string, Watch>()
+  readonly #bySink = new Map<Sink<unknown>, Watch>()
+  /** The watches that get a progress notification as soon as they have all their events. */
+  readonly #awaitingProgress = new Set<Watch>()
+  /** The throttled watches, with the time at which each one resumes. */
+  readonly #throttled = new Map<Watch, number>()
+  #lastId = 0
 
-export const watchHandlers = {
-  admit(ctx: MemberTurn, { replica }: HasReplica, { need, caller }: { readonly need: Need } & StoreAsked): any {
-    if (replica === undefined) return starting()
-    return misfitOfNeed(ctx, replica, caller, need) ?? { revision: replica.mvcc.revision }
-  },
-  watch(ctx: MemberTurn, { replica }: HasReplica, watch: StoreWatch & StoreAsked): any {
-    if (replica === undefined) return starting()
-    const misfit = misfitOfNeed(ctx, replica, watch.caller, watch) ?? misfitOfWatch(replica, watch)
-    if (misfit !== undefined) return misfit
-    const sink = ctx.stream() as Sink<StoreWatchBatch>
-    addWatch(replica, watch, sink)
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+    this.#hub = new WatchHub(deps.stateMachine.mvcc)
+  }
+
+  open(ctx: ContextFor<'watch'>, request: BodyOf<'watch'>): ResultFor<'watch'> {
+    const { stateMachine, access } = this.#deps
+    const { key, end, startRevision, prevKv = false, noPut = false, noDelete = false, group } = request
+    const { progressNotify: wantsProgress = false, packed: acceptsPacked = false, restMs: throttleMs = 0 } = request
+    const rejection = access.check(ctx, request.caller, request)
+    if (rejection !== undefined) return rejection
+    if (this.#byId.size >= watchesMax) return refuse('overloaded', `${watchesMax} watches are open`)
+    if (startRevision !== 0 && startRevision < stateMachine.mvcc.compactRevision) return compactedRejection(stateMachine.mvcc)
+    const sink = ctx.stream()
+    const id = String(++this.#lastId)
+    const watch = { id, sink, group, wantsProgress, acceptsPacked, throttleMs, isIdle: false }
+    this.#byId.set(id, watch)
+    this.#bySink.set(sink, watch)
+    this.#hub.add({ id, key, end, startRevision, prevKv, noPut, noDelete })
     return sink
-  },
-  requestProgress(_ctx: MemberTurn, { replica }: HasReplica, { group }: { readonly group: string }): any {
-    if (replica === undefined) return starting()
-    const { watches, asked } = replica.watching
+  }
+
+  /** Queues a progress notification for each watch of the group. */
+  requestProgress(group: string): ResponseTo<'requestProgress'> {
     let count = 0
-    for (const watch of watches.values()) {
+    for (const watch of this.#byId.values()) {
       if (watch.group !== group) continue
-      asked.add(watch)
+      this.#awaitingProgress.add(watch)
       count++
     }
     return { watches: count }
   }
-}
 
-/** Why a watch cannot start; asked before its stream is opened. */
-function misfitOfWatch({ watching, mvcc }: Replica, { startRevision }: StoreWatch): Refusal | undefined {
-  if (watching.watches.size >= watchersMax) return refuse('overloaded', `${watchersMax} watches are open`)
-  if (startRevision !== 0 && startRevision < mvcc.compactRevision)
-    return refuse('compacted', `revisions before ${mvcc.compactRevision} are gone`)
-  return undefined
-}
-
-function addWatch({ watching }: Replica, watch: StoreWatch, sink: Sink<StoreWatchBatch>): void {
-  const { key, end, startRevision, prevKv = false, noPut = false, noDelete = false, group } = watch
-  const { progressNotify = false, packed = false, restMs = 0 } = watch
-  const id = String(++watching.idLast)
-  const added = { id, sink, group, isNotified: progressNotify, takesPacked: packed, restMs, isQuiet: false }
-  watching.watches.set(id, added)
-  watching.bySink.set(sink, added)
-  watching.hub.add({ id, key, end, startRevision, prevKv, noPut, noDelete })
-}
-
-export function sinkChanged({ watching }: Replica, sink: Sink<unknown>, event: 'credit' | 'closed'): void {
-  const watch = watching.bySink.get(sink)
-  if (watch === undefined) return
-  if (event === 'closed') removeWatch(watching, watch)
-  else if (!watching.resting.has(watch)) watching.hub.resume(watch.id)
-}
-
-/** To be called when the timer `rested` fired. */
-export function endRests(ctx: Context<any, any>, { watching }: Replica): void {
-  let firstMs = Number.POSITIVE_INFINITY
-  for (const [watch, untilMs] of watching.resting) {
-    if (untilMs > ctx.nowMs + restSlackMs) firstMs = Math.min(firstMs, untilMs)
-    else {
-      watching.resting.delete(watch)
-      watching.hub.resume(watch.id)
+  /** Queues a progress notification for each watch that wants them and has had no events since the last call. */
+  queueProgressForIdle(): void {
+    for (const watch of this.#byId.values()) {
+      if (!watch.wantsProgress) continue
+      if (watch.isIdle) this.#awaitingProgress.add(watch)
+      watch.isIdle = true
     }
   }
-  if (watching.resting.size > 0) ctx.timer('rested', 'real', firstMs - ctx.nowMs)
-}
 
-function rest(ctx: Context<any, any>, watching: Watching, watch: Watch): void {
-  if (watching.resting.size === 0) ctx.timer('rested', 'real', watch.restMs)
-  watching.resting.set(watch, ctx.nowMs + watch.restMs)
-  watching.hub.pause(watch.id)
-}
+  /** Sends new events and queued progress notifications. Returns true if some watches are still behind. */
+  sendEvents(ctx: MemberContext): boolean {
+    if (this.#byId.size === 0) return false
+    const { mvcc } = this.#deps.stateMachine
+    for (const delivery of this.#hub.take()) {
+      if (delivery.type === 'compacted') for (const id of delivery.ids) this.#end(id, compactedRejection(mvcc))
+      else this.#deliver(ctx, delivery, delivery.revision >= mvcc.revision)
+    }
+    if (this.#awaitingProgress.size > 0) this.#sendProgress()
+    return this.#hub.behind
+  }
 
-/** To be called every so often: who wants to hear, and heard nothing since the last time, will be told its progress. */
-export function notifyProgress({ watching }: Replica): void {
-  for (const watch of watching.watches.values()) {
-    if (!watch.isNotified) continue
-    if (watch.isQuiet) watching.asked.add(watch)
-    watch.isQuiet = true
+  /** Resumes the throttled watches whose pause is over, and sets the timer for the others. */
+  resumeThrottled(ctx: MemberContext): void {
+    let nextMs = Number.POSITIVE_INFINITY
+    for (const [watch, untilMs] of this.#throttled) {
+      if (untilMs > ctx.nowMs + slackMs) nextMs = Math.min(nextMs, untilMs)
+      else {
+        this.#throttled.delete(watch)
+        this.#hub.resume(watch.id)
+      }
+    }
+    if (this.#throttled.size > 0) ctx.timer('rested', 'real', nextMs - ctx.nowMs)
+  }
+
+  handleSinkEvent(sink: Sink<unknown>, event: 'credit' | 'closed'): void {
+    const watch = this.#bySink.get(sink)
+    if (watch === undefined) return
+    if (event === 'closed') this.#remove(watch)
+    else if (!this.#throttled.has(watch)) this.#hub.resume(watch.id)
+  }
+
+  handleSnapshotInstalled(): void {
+    this.#hub.restored(this.#deps.stateMachine.mvcc)
+  }
+
+  #deliver(ctx: MemberContext, { ids, events, revision }: WatchDelivery & { type: 'events' }, isCaughtUp: boolean): void {
+    const batch: StoreWatchBatch = { revision, events }
+    let unpackedBatch: StoreWatchBatch | undefined
+    for (const id of ids) {
+      const watch = this.#byId.get(id)
+      if (watch === undefined) continue
+      watch.isIdle = false
+      if (!watch.acceptsPacked) unpackedBatch ??= events.some(isPackedEvent) ? { revision, events: events.map(unpackEvent) } : batch
+      if (watch.sink.push(watch.acceptsPacked ? batch : (unpackedBatch ?? batch))) {
+        if (isCaughtUp && watch.throttleMs > 0) this.#throttle(ctx, watch)
+      } else if (watch.sink.open) this.#hub.pause(id, events[0]?.kv.modRevision)
+      else this.#remove(watch)
+    }
+  }
+
+  #throttle(ctx: MemberContext, watch: Watch): void {
+    if (this.#throttled.size === 0) ctx.timer('rested', 'real', watch.throttleMs)
+    this.#throttled.set(watch, ctx.nowMs + watch.throttleMs)
+    this.#hub.pause(watch.id)
+  }
+
+  /** A watch that is behind or has no credit keeps waiting for its notification. */
+  #sendProgress(): void {
+    for (const watch of this.#awaitingProgress) {
+      const revision = this.#hub.progress([watch.id])
+      if (revision === undefined) continue
+      if (watch.sink.push({ revision, events: [] })) this.#awaitingProgress.delete(watch)
+      else if (!watch.sink.open) this.#remove(watch)
+    }
+  }
+
+  #end(id: string, reason: Refusal): void {
+    const watch = this.#byId.get(id)
+    if (watch === undefined) return
+    watch.sink.end(reason)
+    this.#remove(watch)
+  }
+
+  #remove(watch: Watch): void {
+    this.#byId.delete(watch.id)
+    this.#bySink.delete(watch.sink)
+    this.#awaitingProgress.delete(watch)
+    this.#throttled.delete(watch)
+    this.#hub.remove(watch.id)
   }
 }
 
-/** Pushes what is new. True: some watchers are still behind, and another turn should follow. */
-export function pushEvents(ctx: Context<any, any>, { watching, mvcc }: Replica): boolean {
-  if (watching.watches.size === 0) return false
-  for (const delivery of watching.hub.take()) {
-    if (delivery.type === 'compacted') {
-      for (const id of delivery.ids) endWatch(watching, id, `revisions before ${mvcc.compactRevision} are gone`)
-    } else push(ctx, watching, delivery, delivery.revision >= mvcc.revision)
-  }
-  if (watching.asked.size > 0) pushProgress(watching)
-  return watching.hub.behind
-}
+const compactedRejection = ({ compactRevision }: Mvcc): Refusal => refuse('compacted', `revisions before ${compactRevision} are gone`)
 
-function push(
-  ctx: Context<any, any>,
-  watching: Watching,
-  { ids, events, revision }: WatchDelivery & { type: 'events' },
-  isLast: boolean
-): void {
-  const batch: StoreWatchBatch = { revision, events }
-  let plain: StoreWatchBatch | undefined
-  for (const id of ids) {
-    const watch = watching.watches.get(id)
-    if (watch === undefined) continue
-    watch.isQuiet = false
-    if (!watch.takesPacked) plain ??= events.some(isOfPacked) ? { revision, events: events.map(asItWasTold) } : batch
-    if (watch.sink.push(watch.takesPacked ? batch : (plain ?? batch))) {
-      if (isLast && watch.restMs > 0) rest(ctx, watching, watch)
-    } else if (watch.sink.open) watching.hub.pause(id, events[0]?.kv.modRevision)
-    else removeWatch(watching, watch)
-  }
-}
+const isPackedEvent = ({ kv, prev }: Event): boolean => hasPackedValue(kv) || (prev !== undefined && hasPackedValue(prev))
 
-const isOfPacked = ({ kv, prev }: Event): boolean => hasPackedValue(kv) || (prev !== undefined && hasPackedValue(prev))
-
-const asItWasTold = (event: Event): Event =>
-  event.prev === undefined ? { ...event, kv: asItWas(event.kv) } : { ...event, kv: asItWas(event.kv), prev: asItWas(event.prev) }
-
-/** Who is behind, or has no credit, stays among those asked. */
-function pushProgress(watching: Watching): void {
-  for (const watch of watching.asked) {
-    const revision = watching.hub.progress([watch.id])
-    if (revision === undefined) continue
-    if (watch.sink.push({ revision, events: [] })) watching.asked.delete(watch)
-    else if (!watch.sink.open) removeWatch(watching, watch)
-  }
-}
-
-function endWatch(watching: Watching, id: string, detail: string): void {
-  const watch = watching.watches.get(id)
-  if (watch === undefined) return
-  watch.sink.end(refuse('compacted', detail))
-  removeWatch(watching, watch)
-}
-
-function removeWatch(watching: Watching, watch: Watch): void {
-  watching.watches.delete(watch.id)
-  watching.bySink.delete(watch.sink)
-  watching.asked.delete(watch)
-  watching.resting.delete(watch)
-  watching.hub.remove(watch.id)
-}
+const unpackEvent = (event: Event): Event =>
+  event.prev === undefined
+    ? { ...event, kv: unpackValue(event.kv) }
+    : { ...event, kv: unpackValue(event.kv), prev: unpackValue(event.prev) }

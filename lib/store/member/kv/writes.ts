@@ -1,112 +1,107 @@
-// Proposing: how a command gets into the log: by the leader's own hand, or passed on to it once. Whoever receives it leads, or
-// says so. A command is never proposed by a member that leads no more: what a deposed leader thought due must not reach the new one.
+// Every client write starts here. A follower forwards it to the leader, once. The leader checks disk space, quota and
+// load, and then queues it as a proposal. Permissions are checked later, when the command is applied.
 
-import { ask, doubt, type Flow, type Outcome, passOn, type Ref, Refusal, refuse, type Turn } from '../../../runtime/actor/index.js'
+import { ask, type Flow, type Later, Refusal, refuse } from '../../../runtime/actor/index.js'
 import type { Caller } from '../../auth/index.js'
-import type { Command, CommandResult, Op, OpResult, RangeOp, Txn } from '../../mvcc/index.js'
+import type { Command, Op, OpResult, RangeOp, Txn } from '../../mvcc/index.js'
 import type { StoreCaller } from '../../storage/index.js'
-import { callerOf } from '../auth/access-control.js'
-import { authAnswerOf } from '../auth/responses.js'
-import { noSpaceLeft } from '../disk/disk-reserve.js'
-import { isMajorityFull } from '../disk/full-disks.js'
-import type { Pending, Replica } from '../member.js'
-import type { StoreMemberProtocol } from '../protocol.js'
-import { answerOf } from './conversions.js'
-import { misfitOfEtcdQuota, misfitOfOwnQuota } from './quota.js'
+import type { AccessControl } from '../auth/access-control.js'
+import { toAuthResponse } from '../auth/responses.js'
+import { forwardToLeader } from '../consensus/forwarding.js'
+import type { Proposals } from '../consensus/proposals.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type { ContextFor, HandlerResult, RequestContext, ResultFor } from '../context.js'
+import type { FullDisks } from '../disk/full-disks.js'
+import type { CommandResponse, Proposal } from '../protocol.js'
+import { noSpaceLeft, notLeader } from '../rejections.js'
+import type { StateMachineView } from '../state-machine.js'
+import { toCommandResponse } from './conversions.js'
+import type { Quota } from './quota.js'
 
-export type MemberTurn = Turn<StoreMemberProtocol, any, any>
-
-export interface HasReplica {
-  readonly replica: Replica | undefined
+interface Dependencies {
+  readonly raft: RaftView
+  readonly stateMachine: StateMachineView
+  readonly access: Pick<AccessControl, 'authenticate'>
+  readonly fullDisks: Pick<FullDisks, 'canCommit'>
+  readonly quota: Pick<Quota, 'checkInternalWrite' | 'checkExternalWrite'>
+  readonly proposals: Pick<Proposals, 'enqueue' | 'pendingCount'>
 }
 
 const pendingMax = 100_000
-/** What a leader still takes of clients over a full disk of its own, or over those of a majority. */
-const makesRoom: ReadonlySet<Command['type']> = new Set(['compact', 'alarm'])
+/** The leader accepts these commands even when disks are full, because they are needed to recover from that state. */
+const allowedWhenFull: ReadonlySet<Command['type']> = new Set(['compact', 'alarm'])
+const noOps: readonly Op[] = []
 
-export const starting = (): Refusal => refuse('no leader', 'this member is recovering')
+export class Writes {
+  readonly #deps: Dependencies
 
-/** A command on its way to the leader. `by`: who asked, as the member knew him that was asked. */
-export type Proposal = Command & { readonly by?: Caller; readonly mayUseReserve?: boolean }
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+  }
 
-/** To be returned by a handler: what becomes of the command is its answer. It happens only if its caller may, when it is applied. */
-export function write(ctx: MemberTurn, replica: Replica, command: Proposal, asked?: StoreCaller): any {
-  if (asked === undefined) return writeBy(ctx, replica, command, undefined)
-  const caller = callerOf(ctx, replica, asked)
-  return 'user' in caller ? writeBy(ctx, replica, command, caller) : caller
-}
+  /**
+   * Submits a command, whose result becomes the response to the current request. `V` must be the response type of that
+   * command. `credentials` is undefined for kabuki's own actors.
+   */
+  submit<V extends CommandResponse>(ctx: RequestContext<V>, command: Proposal, credentials: StoreCaller | undefined): HandlerResult<V> {
+    const { raft, access } = this.#deps
+    const caller = credentials === undefined ? undefined : access.authenticate(ctx, credentials)
+    if (caller !== undefined && !('user' in caller)) return caller
+    return raft.isLeader ? this.#admit(ctx, command, caller) : (this.#forward(ctx, command, caller) as Flow<V | Refusal>)
+  }
 
-function writeBy(ctx: MemberTurn, replica: Replica, command: Proposal, caller: Caller | undefined): any {
-  if (replica.raft.isLeader) return propose(ctx, replica, command, caller)
-  const proposal = caller === undefined ? command : { ...command, by: caller }
-  const answer = toLeader(replica, leader => ask(leader, ctx.leftMs, 'propose', proposal))
-  return command.type === 'txn' ? withLeader(replica.raft.leader, answer) : answer
-}
+  submitForwarded(ctx: ContextFor<'propose'>, proposal: Proposal): ResultFor<'propose'> {
+    return this.#deps.raft.isLeader ? this.#admit(ctx, proposal, proposal.by) : notLeader()
+  }
 
-function* withLeader(leader: string | null, passedOn: Flow<object>): Flow<object> {
-  const answer = yield* passedOn
-  return leader === null || answer instanceof Refusal ? answer : { leader, ...answer }
-}
+  #forward(ctx: RequestContext<unknown>, command: Proposal, caller: Caller | undefined): Flow<CommandResponse | Refusal> {
+    const { raft } = this.#deps
+    const proposal = caller === undefined ? command : { ...command, by: caller }
+    const forwarded = forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'propose', proposal))
+    return command.type === 'txn' ? addLeaderAddress(raft.leader, forwarded) : forwarded
+  }
 
-export const proposeHandlers = {
-  propose: (ctx: MemberTurn, { replica }: HasReplica, proposal: Proposal): any =>
-    replica?.raft.isLeader === true ? propose(ctx, replica, proposal, proposal.by) : refuse('no leader', 'it leads no more')
-}
-
-/** Runs only on the leader. */
-export function propose(ctx: MemberTurn, replica: Replica, command: Proposal, caller?: Caller): any {
-  if ((replica.room.isFull || isMajorityFull(ctx, replica)) && !makesRoom.has(command.type)) return noSpaceLeft()
-  const raiseAlarm = (): void => enterUnasked(replica, { type: 'alarm', action: 'activate', member: ctx.self, alarm: 'noSpace' })
-  const misfit = caller === undefined ? misfitOfOwnQuota(replica, command) : misfitOfEtcdQuota(replica, command, raiseAlarm)
-  if (misfit !== undefined) return misfit
-  if (replica.pending.size >= pendingMax) return refuse('overloaded', `${pendingMax} writes wait`)
-  const later = ctx.defer()
-  try {
-    if (command.type === 'txn' && caller === undefined && command.failure.every(isLook)) enterLooking(replica, command, later)
-    else {
-      const answer = command.type === 'auth' ? (result: CommandResult) => authAnswerOf(replica, result) : answerOf
-      enter(replica, command, { later, answer }, caller)
+  #admit<V extends CommandResponse>(ctx: RequestContext<V>, command: Proposal, caller: Caller | undefined): Later<V> | Refusal {
+    const { fullDisks, quota, proposals } = this.#deps
+    if (!fullDisks.canCommit(ctx) && !allowedWhenFull.has(command.type)) return noSpaceLeft()
+    const rejection = caller === undefined ? quota.checkInternalWrite(command) : quota.checkExternalWrite(command, ctx.self)
+    if (rejection !== undefined) return rejection
+    if (proposals.pendingCount >= pendingMax) return refuse('overloaded', `${pendingMax} writes wait`)
+    const reply = ctx.defer()
+    try {
+      this.#enqueue(command, reply, caller)
+    } catch (error) {
+      return refuse('invalid', String(error))
     }
-  } catch (error) {
-    return refuse('invalid', String(error))
+    return reply
   }
-  return later
-}
 
-const nothing: readonly never[] = []
-const isLook = (op: Op): boolean => op.type === 'range' && !op.revision
-
-/**
- * What a transaction only looks up when its compares fail changes nothing. The leader does it, as soon as the command is applied; the log and the
- * other members need not have it. Of a caller from outside it stands in the command, which is judged as a whole.
- */
-function enterLooking(replica: Replica, { compares, success, failure }: Txn, later: Pending['later']): void {
-  const look = (op: Op): OpResult => ({
-    type: 'range',
-    ...replica.mvcc.keyspace.range(op as RangeOp, replica.mvcc.revision)
-  })
-  const answer: Pending['answer'] = (result, revision) => {
-    const hasFailed = result.type === 'txn' && !result.succeeded
-    return answerOf(hasFailed ? { type: 'txn', succeeded: false, results: failure.map(look) } : result, revision)
+  #enqueue(command: Command, reply: Later<CommandResponse>, caller: Caller | undefined): void {
+    const { stateMachine, proposals } = this.#deps
+    if (command.type === 'txn' && caller === undefined && command.failure.every(isCurrentRead))
+      this.#enqueueWithoutFailureBranch(command, reply)
+    else if (command.type === 'auth') proposals.enqueue(command, reply, result => toAuthResponse(stateMachine, result), caller)
+    else proposals.enqueue(command, reply, toCommandResponse, caller)
   }
-  enter(replica, { type: 'txn', compares, success, failure: nothing }, { later, answer })
+
+  /**
+   * A failure branch that only reads need not be in the log. The leader runs it right after it applies the transaction.
+   * This is not done for external clients, whose permissions are checked against the whole command.
+   */
+  #enqueueWithoutFailureBranch({ compares, success, failure }: Txn, reply: Later<CommandResponse>): void {
+    const { stateMachine, proposals } = this.#deps
+    proposals.enqueue({ type: 'txn', compares, success, failure: noOps }, reply, (result, revision) => {
+      if (result.type !== 'txn' || result.succeeded) return toCommandResponse(result, revision)
+      const results = failure.map((op): OpResult => ({ type: 'range', ...stateMachine.mvcc.keyspace.range(op as RangeOp, revision) }))
+      return toCommandResponse({ type: 'txn', succeeded: false, results }, revision)
+    })
+  }
 }
 
-/** Throws, and enters nothing, if the command cannot be written. */
-export function enter(replica: Replica, command: Command, { later, answer }: Pick<Pending, 'later' | 'answer'>, caller?: Caller): void {
-  const number = replica.numberLast + 1
-  replica.commands.add(number, command, caller)
-  replica.numberLast = number
-  replica.pending.set(number, { term: replica.raft.term, later, answer })
-}
+const isCurrentRead = (op: Op): boolean => op.type === 'range' && !op.revision
 
-/** Proposed by the leader for its own ends: nobody waits. */
-export const enterUnasked = (replica: Replica, command: Command): void => enter(replica, command, { later: undefined, answer: answerOf })
-
-export function* toLeader<V>(replica: Replica, pass: (leader: Ref<StoreMemberProtocol>) => Flow<Outcome<V>>): Flow<V | Refusal> {
-  const { leader } = replica.raft
-  if (leader === null) return refuse('no leader', 'etcdserver: no leader')
-  const outcome = yield* pass(leader as Ref<StoreMemberProtocol>)
-  if (outcome.ok) return outcome.value
-  return outcome.error.definite ? passOn(outcome.error) : doubt(outcome.error.code, outcome.error.detail)
+/** Adds the leader's address to the response, so that the client can send its next transaction there directly. */
+function* addLeaderAddress<V extends object>(leader: string | null, forwarded: Flow<V | Refusal>): Flow<V | Refusal> {
+  const response = yield* forwarded
+  return leader === null || response instanceof Refusal ? response : { leader, ...response }
 }

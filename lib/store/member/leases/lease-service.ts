@@ -1,237 +1,137 @@
-// Leasing: what clients ask of leases. Which there are, all members agree on (lib/store/mvcc); when they end, the leader's clock says.
+// Handles requests for leases, like etcd's Lease service. Grants and revocations go through the log.
 //
-// Guarantee: a lease that was granted or kept alive lives for its time to live from then on, on the clock of whoever leads, unless
-// it is revoked; told to be gone, it never comes back. A renewal and a remaining time are answered only by a leader that
-// a majority confirmed after they were asked (Raft §8, as a read): etcd's are answered by whoever still believes it leads,
-// and a deposed leader may, and may even have leases revoked (etcd #12528, #15247). A lease whose time is over is told gone only once its revocation is applied.
-// A leader gives every lease its whole time, or what its checkpoint left, when it has applied an entry of its own term: then it knows
-// all that was granted and revoked before it.
-// Time is `real`: the monotonic clock of the leader's machine. See docs/reference/store.md.
+// The leader renews a lease or reports its remaining time only after a majority has confirmed its leadership, as for a
+// linearizable read (Raft §8). In etcd, any member that believes that it leads responds, so a deposed leader may renew
+// leases or even have them revoked (etcd #12528, #15247).
 
-import { ask, type Context, type Later, type Refusal, refuse } from '../../../runtime/actor/index.js'
-import { type CommandResult, LeaseClock, leaseTtlSecondsMax } from '../../mvcc/index.js'
-import type { StoreAsked, StoreCaller, StoreLease } from '../../storage/index.js'
-import { misfitOfLeaseBy, userOf } from '../auth/access-control.js'
-import { confirmed } from '../consensus/linearizable-reads.js'
-import { refusalOf } from '../kv/conversions.js'
-import { enter, enterUnasked, type HasReplica, type MemberTurn, starting, toLeader, write } from '../kv/writes.js'
-import type { Replica } from '../member.js'
+import { ask, type Refusal, refuse } from '../../../runtime/actor/index.js'
+import { leaseTtlSecondsMax } from '../../mvcc/index.js'
+import type { StoreCaller, StoreLease } from '../../storage/index.js'
+import type { AccessControl } from '../auth/access-control.js'
+import { forwardToLeader } from '../consensus/forwarding.js'
+import type { LinearizableReads } from '../consensus/linearizable-reads.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type {
+  BodyOf,
+  ContextFor,
+  HandlerResult,
+  MemberContext,
+  ReadonlyContext,
+  RequestContext,
+  ResponseTo,
+  ResultFor
+} from '../context.js'
+import type { Writes } from '../kv/writes.js'
+import type { ForwardedUser } from '../protocol.js'
+import { notLeader } from '../rejections.js'
+import type { StateMachineView } from '../state-machine.js'
+import type { Lessor } from './lessor.js'
 
-export interface LeaseLimits {
-  /** Below it a time to live is raised to it: longer than an election takes (etcd's minLeaseTTL). */
-  readonly ttlSecondsMin: number
-  /** What every lease is given when a leader begins: an election's time, in which nobody could be kept alive. */
-  readonly extensionMs: number
-  /** The longest interval between checkpoints. It matters only for long leases. */
-  readonly checkpointEveryMs: number
+interface Dependencies {
+  readonly raft: RaftView
+  readonly stateMachine: StateMachineView
+  readonly access: Pick<AccessControl, 'userOf' | 'checkLease'>
+  readonly reads: Pick<LinearizableReads, 'confirm'>
+  readonly writes: Pick<Writes, 'submit'>
+  readonly lessor: Pick<Lessor, 'ttlSecondsMin' | 'isPrimary' | 'renew' | 'remainingSeconds'>
 }
 
-export interface Leasing {
-  readonly limits: LeaseLimits
-  /** Set while this member leads, from the moment that it applies the first entry of its term. */
-  clock: LeaseClock | undefined
-  term: number
-  checkpointMs: number // When leases are to be looked through for checkpoints.
-}
+export class LeaseService {
+  readonly #deps: Dependencies
 
-/** As etcd: a thousand a second. */
-const revocationsPerTickMax = 50
-const revocationRetryMs = 3_000
-/** As etcd's maxLeaseCheckpointBatchSize. */
-const checkpointsMax = 1_000
-const moreCheckpointsMs = 200
-/** How often leases are looked through for one that is due. */
-const checkpointLookMs = 1_000
-/** What etcd's is with its default election timeout of a second. */
-export const ttlSecondsMinDefault = 2
-export const checkpointEveryMsDefault = 5 * 60_000
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+  }
 
-export const newLeasing = (
-  limits: LeaseLimits = { ttlSecondsMin: 1, extensionMs: 0, checkpointEveryMs: checkpointEveryMsDefault }
-): Leasing => ({
-  limits,
-  clock: undefined,
-  term: 0,
-  checkpointMs: 0
-})
-
-export const leaseHandlers = {
-  grantLease(
-    ctx: MemberTurn,
-    { replica }: HasReplica,
-    { id, ttlSeconds, caller }: { readonly id: number; readonly ttlSeconds: number } & StoreAsked
-  ): any {
-    if (replica === undefined) return starting()
-    const misfit = misfitOfId(id)
-    if (misfit !== undefined) return misfit
+  grant(ctx: ContextFor<'grantLease'>, { id, ttlSeconds, caller }: BodyOf<'grantLease'>): ResultFor<'grantLease'> {
+    const { writes, lessor } = this.#deps
+    const rejection = validateLeaseId(id)
+    if (rejection !== undefined) return rejection
     if (!Number.isSafeInteger(ttlSeconds)) return refuse('invalid', 'a time to live is a whole number of seconds')
     if (ttlSeconds > leaseTtlSecondsMax) return refuse('lease ttl too large', 'etcdserver: too large lease TTL')
-    const ttl = Math.max(replica.leasing.limits.ttlSecondsMin, ttlSeconds)
-    return write(ctx, replica, { type: 'leaseGrant', id: id === 0 ? chosenId(ctx) : id, ttlSeconds: ttl }, caller)
-  },
-  revokeLease(ctx: MemberTurn, { replica }: HasReplica, { id, caller }: { readonly id: number } & StoreAsked): any {
-    if (replica === undefined) return starting()
-    return misfitOfId(id) ?? write(ctx, replica, { type: 'leaseRevoke', id }, caller)
-  },
-  keepAliveLease(ctx: MemberTurn, { replica }: HasReplica, { id, caller }: { readonly id: number } & StoreAsked): any {
-    if (replica === undefined) return starting()
-    const asker = askerOf(ctx, replica, caller)
-    if ('code' in asker) return asker
-    if (replica.raft.isLeader) return renew(ctx, replica, { id, ...asker })
-    return toLeader(replica, leader => ask(leader, ctx.leftMs, 'renewLease', { id, ...asker }))
-  },
-  renewLease: (ctx: MemberTurn, { replica }: HasReplica, lease: { readonly id: number } & Asker): any =>
-    replica?.raft.isLeader === true ? renew(ctx, replica, lease) : notLeading(),
-  lease(ctx: MemberTurn, { replica }: HasReplica, { caller, ...query }: LeaseQuery & StoreAsked): any {
-    if (replica === undefined) return starting()
-    const asker = askerOf(ctx, replica, caller)
-    if ('code' in asker) return asker
-    if (replica.raft.isLeader) return describe(ctx, replica, { ...query, ...asker })
-    return toLeader(replica, leader => ask(leader, ctx.leftMs, 'describeLease', { ...query, ...asker }))
-  },
-  describeLease: (ctx: MemberTurn, { replica }: HasReplica, query: LeaseQuery & Asker): any =>
-    replica?.raft.isLeader === true ? describe(ctx, replica, query) : notLeading(),
-  leases(ctx: MemberTurn, { replica }: HasReplica, asked?: StoreAsked): any {
-    if (replica === undefined) return starting()
-    const asker = askerOf(ctx, replica, asked?.caller)
-    if ('code' in asker) return asker
-    return confirmed(ctx, replica, later => ctx.answer(later, list(replica, asker)))
+    const grantedSeconds = Math.max(lessor.ttlSecondsMin, ttlSeconds)
+    return writes.submit(ctx, { type: 'leaseGrant', id: id === 0 ? randomLeaseId(ctx) : id, ttlSeconds: grantedSeconds }, caller)
   }
-}
 
-interface LeaseQuery {
-  readonly id: number
-  readonly keys?: boolean
-}
-/** By name, so that the leader, who may have lost a token, need not know it. */
-interface Asker {
-  readonly user?: string
-}
+  revoke(ctx: ContextFor<'revokeLease'>, { id, caller }: BodyOf<'revokeLease'>): ResultFor<'revokeLease'> {
+    return validateLeaseId(id) ?? this.#deps.writes.submit(ctx, { type: 'leaseRevoke', id }, caller)
+  }
 
-function askerOf(ctx: MemberTurn, replica: Replica, caller: StoreCaller | undefined): Asker | Refusal {
-  if (caller === undefined) return {}
-  const user = userOf(ctx, replica, caller)
-  return typeof user === 'string' ? { user } : user
-}
+  renew(ctx: ContextFor<'keepAliveLease'>, { id, caller }: BodyOf<'keepAliveLease'>): ResultFor<'keepAliveLease'> {
+    const { raft } = this.#deps
+    const identity = this.#identify(ctx, caller)
+    if ('code' in identity) return identity
+    if (raft.isLeader) return this.renewAsLeader(ctx, { id, ...identity })
+    return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'renewLease', { id, ...identity }))
+  }
 
-/** As etcd: for who may read all keys of all leases. */
-function list(replica: Replica, { user }: Asker): { readonly ids: readonly number[]; readonly revision: number } | Refusal {
-  const { mvcc } = replica
-  const ids = mvcc.leases.list().map(({ id }) => id)
-  const nobody = misfitOfLeaseBy(replica, user, 0, 'none')
-  if (nobody !== undefined) return nobody
-  if (user !== undefined && mvcc.auth.isEnabled) {
-    for (const id of ids) {
-      const misfit = misfitOfLeaseBy(replica, user, id, 'read')
-      if (misfit !== undefined) return misfit
+  renewAsLeader(ctx: RequestContext<ResponseTo<'renewLease'>>, { id, user }: BodyOf<'renewLease'>): ResultFor<'renewLease'> {
+    const { raft, access, reads, lessor } = this.#deps
+    if (!raft.isLeader) return notLeader()
+    return reads.confirm(ctx, reply => {
+      const rejection = lessor.isPrimary ? access.checkLease(user, id, 'write') : notLeader()
+      if (rejection === undefined) lessor.renew(ctx, id, reply)
+      else ctx.answer(reply, rejection)
+    })
+  }
+
+  describe(ctx: ContextFor<'lease'>, { caller, ...query }: BodyOf<'lease'>): ResultFor<'lease'> {
+    const { raft } = this.#deps
+    const identity = this.#identify(ctx, caller)
+    if ('code' in identity) return identity
+    if (raft.isLeader) return this.describeAsLeader(ctx, { ...query, ...identity })
+    return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'describeLease', { ...query, ...identity }))
+  }
+
+  describeAsLeader(ctx: RequestContext<StoreLease>, query: BodyOf<'describeLease'>): HandlerResult<StoreLease> {
+    const { raft, reads } = this.#deps
+    if (!raft.isLeader) return notLeader()
+    return reads.confirm(ctx, reply => ctx.answer(reply, this.#readLease(ctx, query)))
+  }
+
+  list(ctx: ContextFor<'leases'>, credentials: StoreCaller | undefined): ResultFor<'leases'> {
+    const identity = this.#identify(ctx, credentials)
+    if ('code' in identity) return identity
+    return this.#deps.reads.confirm(ctx, reply => ctx.answer(reply, this.#readIds(identity)))
+  }
+
+  #readLease(ctx: ReadonlyContext, { id, keys, user }: BodyOf<'describeLease'>): StoreLease | Refusal {
+    const { stateMachine, access, lessor } = this.#deps
+    if (!lessor.isPrimary) return notLeader()
+    const rejection = access.checkLease(user, id, keys === true ? 'read' : 'none')
+    if (rejection !== undefined) return rejection
+    const { leases, revision } = stateMachine.mvcc
+    const lease = leases.get(id)
+    if (lease === undefined) return { id, grantedTtlSeconds: 0, remainingTtlSeconds: -1, keys: [], revision }
+    return {
+      id,
+      grantedTtlSeconds: lease.ttlSeconds,
+      remainingTtlSeconds: lessor.remainingSeconds(id, ctx.nowMs),
+      keys: keys === true ? [...lease.keys].sort() : [],
+      revision
     }
   }
-  return { ids, revision: mvcc.revision }
+
+  /** As in etcd, the user must be allowed to read all keys of all leases. */
+  #readIds({ user }: ForwardedUser): ResponseTo<'leases'> | Refusal {
+    const { stateMachine, access } = this.#deps
+    const { leases, revision } = stateMachine.mvcc
+    const ids = leases.list().map(({ id }) => id)
+    let rejection = access.checkLease(user, 0, 'none')
+    for (const id of ids) rejection ??= access.checkLease(user, id, 'read')
+    return rejection ?? { ids, revision }
+  }
+
+  #identify(ctx: ReadonlyContext, credentials: StoreCaller | undefined): ForwardedUser | Refusal {
+    if (credentials === undefined) return {}
+    const user = this.#deps.access.userOf(ctx, credentials)
+    return typeof user === 'string' ? { user } : user
+  }
 }
 
-const notLeading = (): Refusal => refuse('no leader', 'it leads no more')
-
-function misfitOfId(id: number): Refusal | undefined {
+function validateLeaseId(id: number): Refusal | undefined {
   if (Number.isSafeInteger(id) && id >= 0) return undefined
   return refuse('invalid', `a lease id is a whole number from 1 to ${Number.MAX_SAFE_INTEGER}, not ${id}`)
 }
 
-const chosenId = (ctx: MemberTurn): number => 1 + Math.floor(ctx.random() * (Number.MAX_SAFE_INTEGER - 1))
-
-function renew(ctx: MemberTurn, replica: Replica, { id, user }: { readonly id: number } & Asker): Later<any> {
-  return confirmed(ctx, replica, later => {
-    const { leasing, mvcc, raft } = replica
-    const { clock } = leasing
-    if (clock === undefined || !raft.isLeader) return ctx.answer(later, notLeading())
-    const misfit = misfitOfLeaseBy(replica, user, id, 'write')
-    if (misfit !== undefined) return ctx.answer(later, misfit)
-    if (!mvcc.leases.has(id)) return ctx.answer(later, { ttlSeconds: 0, revision: mvcc.revision })
-    const ttlSeconds = clock.keepAlive(id, ctx.nowMs)
-    if (ttlSeconds === undefined) return enter(replica, { type: 'leaseRevoke', id }, { later, answer: goneAnswer })
-    const checkpoint = clock.checkpointOf(id)
-    if (checkpoint === 0) return ctx.answer(later, { ttlSeconds, revision: mvcc.revision })
-    enter(
-      replica,
-      { type: 'leaseCheckpoint', id, remainingTtlSeconds: 0 },
-      {
-        later,
-        answer: (_result, revision) => {
-          clock.cleared(id, checkpoint)
-          return { ttlSeconds: replica.mvcc.leases.has(id) ? ttlSeconds : 0, revision }
-        }
-      }
-    )
-  })
-}
-
-/** Turns the result of a revocation into the response to a renewal that came too late. */
-const goneAnswer: Parameters<typeof enter>[2]['answer'] = (result, revision) =>
-  result.type === 'failed' && result.code !== 'leaseNotFound' ? refusalOf(result) : { ttlSeconds: 0, revision }
-
-function describe(ctx: MemberTurn, replica: Replica, { id, keys, user }: LeaseQuery & Asker): Later<StoreLease> {
-  return confirmed(ctx, replica, later => {
-    const { leasing, mvcc, raft } = replica
-    if (leasing.clock === undefined || !raft.isLeader) return ctx.answer(later, notLeading())
-    const misfit = misfitOfLeaseBy(replica, user, id, keys === true ? 'read' : 'none')
-    if (misfit !== undefined) return ctx.answer(later, misfit)
-    const lease = mvcc.leases.get(id)
-    const { revision } = mvcc
-    if (lease === undefined) return ctx.answer(later, { id, grantedTtlSeconds: 0, remainingTtlSeconds: -1, keys: [], revision })
-    ctx.answer(later, {
-      id,
-      grantedTtlSeconds: lease.ttlSeconds,
-      remainingTtlSeconds: Math.floor((leasing.clock.remainingMs(id, ctx.nowMs) ?? 0) / 1000),
-      keys: keys === true ? [...lease.keys].sort() : [],
-      revision
-    })
-  })
-}
-
-/** Before an entry is applied: the first of its own term makes a leader the one that says when leases end. */
-export function promoteLeasing(ctx: Context<any, any>, { leasing, mvcc, raft }: Replica, entryTerm: number): void {
-  if (leasing.term === entryTerm && leasing.clock !== undefined) return
-  if (!raft.isLeader || entryTerm !== raft.term) return
-  leasing.clock = LeaseClock.promoted(mvcc.leases.list(), ctx.nowMs, leasing.limits.extensionMs)
-  leasing.term = entryTerm
-  if (leasing.clock.size > 0) ctx.log('leases taken over', { leases: leasing.clock.size, term: entryTerm })
-}
-
-/** What was applied of leases, on the clock of a leader. */
-export function noteLease(ctx: Context<any, any>, { leasing: { clock } }: Replica, result: CommandResult): void {
-  if (clock === undefined) return
-  if (result.type === 'leaseGrant') clock.granted(result.id, result.ttlSeconds, ctx.nowMs)
-  else if (result.type === 'leaseRevoke') clock.revoked(result.id)
-}
-
-export function demoteLeasing({ leasing, raft }: Replica): void {
-  if (leasing.clock !== undefined && (!raft.isLeader || raft.term !== leasing.term)) leasing.clock = undefined
-}
-
-/** When `tendLeases` has something to do. Infinity: no lease is this member's. */
-export const leasesDueMs = ({ clock, checkpointMs }: Leasing): number =>
-  Math.min(clock?.nextMs ?? Number.POSITIVE_INFINITY, clock === undefined || clock.size === 0 ? Number.POSITIVE_INFINITY : checkpointMs)
-
-export function tendLeases(ctx: Context<any, any>, replica: Replica): void {
-  const { leasing } = replica
-  revokeDue(ctx, replica)
-  if (ctx.nowMs >= leasing.checkpointMs) leasing.checkpointMs = ctx.nowMs + checkpointLeases(ctx, replica)
-}
-
-function revokeDue(ctx: Context<any, any>, replica: Replica): void {
-  const { clock } = replica.leasing
-  if (clock === undefined || (clock.nextMs ?? Number.POSITIVE_INFINITY) > ctx.nowMs) return
-  const ids = clock.due(ctx.nowMs, revocationsPerTickMax, revocationRetryMs)
-  for (const id of ids) enterUnasked(replica, { type: 'leaseRevoke', id })
-  ctx.log('leases expired', { leases: ids.length })
-}
-
-/** Gives the time after which it should be called again. */
-function checkpointLeases(ctx: Context<any, any>, replica: Replica): number {
-  const { clock, limits } = replica.leasing
-  const againMs = Math.min(checkpointLookMs, Math.max(moreCheckpointsMs, limits.checkpointEveryMs / 5))
-  if (clock === undefined) return againMs
-  const checkpoints = clock.checkpoints(ctx.nowMs, limits.checkpointEveryMs, checkpointsMax)
-  for (const checkpoint of checkpoints) enterUnasked(replica, { type: 'leaseCheckpoint', ...checkpoint })
-  if (checkpoints.length > 0) ctx.log('leases checkpointed', { leases: checkpoints.length })
-  return checkpoints.length === checkpointsMax ? moreCheckpointsMs : againMs
-}
+const randomLeaseId = (ctx: MemberContext): number => 1 + Math.floor(ctx.random() * (Number.MAX_SAFE_INTEGER - 1))

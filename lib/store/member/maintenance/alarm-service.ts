@@ -1,62 +1,83 @@
-// Alarming: what a client asks of the alarms: those that all members agree on until they are lowered (lib/store/mvcc), and, as NOSPACE of a
-// member, that its disk is full, which lasts as long as that (full-disks.ts) and which nobody can lower.
+// Handles requests to list, raise and clear alarms. A raised alarm is replicated, and lasts until a client clears it
+// (lib/store/mvcc). A full disk is also listed as a NOSPACE alarm, but cannot be cleared: it ends when the disk has
+// space again (disk/full-disks.ts).
 
-import { ask, type Later, type Refusal, refuse } from '../../../runtime/actor/index.js'
-import { alarmNames, type StoreAlarm, type StoreAlarmRequest, type StoreAsked } from '../../storage/index.js'
-import { misfitOfNeed } from '../auth/access-control.js'
-import { confirmed } from '../consensus/linearizable-reads.js'
-import { membersWithoutRoom } from '../disk/full-disks.js'
-import { isOverQuota } from '../kv/quota.js'
-import { type HasReplica, type MemberTurn, starting, toLeader, write } from '../kv/writes.js'
-import type { Replica } from '../member.js'
+import { ask, refuse } from '../../../runtime/actor/index.js'
+import { alarmNames, type StoreAlarm } from '../../storage/index.js'
+import type { AccessControl } from '../auth/access-control.js'
+import { forwardToLeader } from '../consensus/forwarding.js'
+import type { LinearizableReads } from '../consensus/linearizable-reads.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type { BodyOf, ContextFor, ReadonlyContext, RequestContext, ResponseTo, ResultFor } from '../context.js'
+import type { DiskReserve } from '../disk/disk-reserve.js'
+import type { FullDisks } from '../disk/full-disks.js'
+import type { Quota } from '../kv/quota.js'
+import type { Writes } from '../kv/writes.js'
+import type { AlarmFilter } from '../protocol.js'
+import { notLeader } from '../rejections.js'
+import type { StateMachineView } from '../state-machine.js'
 
-type AlarmFilter = Pick<StoreAlarmRequest, 'member' | 'alarm'>
+interface Dependencies {
+  readonly raft: RaftView
+  readonly stateMachine: StateMachineView
+  readonly access: Pick<AccessControl, 'check'>
+  readonly reads: Pick<LinearizableReads, 'confirm'>
+  readonly writes: Pick<Writes, 'submit'>
+  readonly reserve: Pick<DiskReserve, 'isDiskFull'>
+  readonly fullDisks: Pick<FullDisks, 'list'>
+  readonly quota: Pick<Quota, 'isReached'>
+}
 
-export const alarmHandlers = {
-  alarms(ctx: MemberTurn, { replica }: HasReplica, { action, member, alarm, caller }: StoreAlarmRequest & StoreAsked): any {
-    if (replica === undefined) return starting()
+export class AlarmService {
+  readonly #deps: Dependencies
+
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+  }
+
+  handle(ctx: ContextFor<'alarms'>, { action, member, alarm, caller }: BodyOf<'alarms'>): ResultFor<'alarms'> {
+    const { raft, access, writes } = this.#deps
     switch (action) {
       case 'get': {
-        const misfit = misfitOfNeed(ctx, replica, caller, 'user')
-        if (misfit !== undefined) return misfit
-        if (replica.raft.isLeader) return list(ctx, replica, { member, alarm })
-        return toLeader(replica, leader => ask(leader, ctx.leftMs, 'listAlarms', { member, alarm }))
+        const rejection = access.check(ctx, caller, 'user')
+        if (rejection !== undefined) return rejection
+        if (raft.isLeader) return this.listAsLeader(ctx, { member, alarm })
+        return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'listAlarms', { member, alarm }))
       }
       case 'activate':
         if (member === undefined || alarm === undefined) return refuse('invalid', 'an alarm is raised of a member and of a type')
-        return write(ctx, replica, { type: 'alarm', action, member, alarm }, caller)
+        return writes.submit(ctx, { type: 'alarm', action, member, alarm }, caller)
       case 'deactivate':
-        return write(ctx, replica, { type: 'alarm', action, member, alarm }, caller)
+        return writes.submit(ctx, { type: 'alarm', action, member, alarm }, caller)
       default:
         return refuse('invalid', `unknown action ${String(action)}`)
     }
-  },
-  listAlarms: (ctx: MemberTurn, { replica }: HasReplica, filter: AlarmFilter): Later<any> | Refusal =>
-    replica?.raft.isLeader === true ? list(ctx, replica, filter) : refuse('no leader', 'it leads no more')
-}
+  }
 
-/** Runs on the leader, because members report full disks to it. */
-function list(ctx: MemberTurn, replica: Replica, filter: AlarmFilter): Later<any> | Refusal {
-  return confirmed(ctx, replica, later => ctx.answer(later, { alarms: alarmsOf(ctx, replica, filter), revision: replica.mvcc.revision }))
-}
+  /** Only the leader can list all alarms, because members report their full disks to it. */
+  listAsLeader(ctx: RequestContext<ResponseTo<'listAlarms'>>, filter: AlarmFilter): ResultFor<'listAlarms'> {
+    const { raft, stateMachine, reads } = this.#deps
+    if (!raft.isLeader) return notLeader()
+    return reads.confirm(ctx, reply => ctx.answer(reply, { alarms: this.listKnown(ctx, filter), revision: stateMachine.mvcc.revision }))
+  }
 
-export function alarmsOf(
-  ctx: { readonly self: string; readonly nowMs: number },
-  replica: Replica,
-  { member, alarm }: AlarmFilter = {}
-): readonly StoreAlarm[] {
-  const raised = replica.mvcc.alarms.list(member, alarm)
-  if (alarm !== undefined && alarm !== 'noSpace') return raised
-  const full = membersWithoutRoom(ctx, replica).filter(one => member === undefined || one === member)
-  const others = full.filter(one => !raised.some(known => known.member === one && known.alarm === 'noSpace'))
-  return [...raised, ...others.map(one => ({ member: one, alarm: 'noSpace' as const }))]
-}
+  /** Lists the alarms that this member knows about, which may be out of date. */
+  listKnown(ctx: ReadonlyContext, { member, alarm }: AlarmFilter = {}): readonly StoreAlarm[] {
+    const { stateMachine, fullDisks } = this.#deps
+    const raised = stateMachine.mvcc.alarms.list(member, alarm)
+    if (alarm !== undefined && alarm !== 'noSpace') return raised
+    const full = fullDisks.list(ctx).filter(address => member === undefined || address === member)
+    const unlisted = full.filter(address => !raised.some(existing => existing.member === address && existing.alarm === 'noSpace'))
+    return [...raised, ...unlisted.map(address => ({ member: address, alarm: 'noSpace' as const }))]
+  }
 
-/** This member's own, as it shows them. */
-export function ownAlarms(self: string, replica: Replica): string {
-  const { alarms } = replica.mvcc
-  const isFull = replica.room.isFull || isOverQuota(replica)
-  if (alarms.size === 0) return isFull ? alarmNames.noSpace : ''
-  const raised = alarms.list(self).map(({ alarm }) => alarm)
-  return [...new Set(isFull ? [...raised, 'noSpace' as const] : raised)].map(alarm => alarmNames[alarm]).join()
+  /** Returns the names of this member's own alarms, separated by commas. */
+  formatOwn(self: string): string {
+    const { stateMachine, reserve, quota } = this.#deps
+    const { alarms } = stateMachine.mvcc
+    const isFull = reserve.isDiskFull || quota.isReached
+    if (alarms.size === 0) return isFull ? alarmNames.noSpace : ''
+    const raised = alarms.list(self).map(({ alarm }) => alarm)
+    return [...new Set(isFull ? [...raised, 'noSpace' as const] : raised)].map(alarm => alarmNames[alarm]).join()
+  }
 }

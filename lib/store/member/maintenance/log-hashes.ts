@@ -1,19 +1,16 @@
-// Log part: some entries of a member's log, told by their hashes, so that logs can be compared without being sent.
+// Hashes the entries of a member's log, so that a checker can compare logs without transferring them.
 
 import { crc32c } from '../../../runtime/std/index.js'
-import type { Raft } from '../../raft/index.js'
-import type { StoreMemberProtocol } from '../protocol.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type { ResponseTo } from '../context.js'
 
-type LogPart = ReturnType<StoreMemberProtocol['log']>
+const pageBytesMax = 1 << 20
 
-const partBytesMax = 1 << 20
-
-export function logPart(raft: Raft, from: number): LogPart {
-  const { term, commit, lastIndex } = raft.status()
-  const entries = raft.entries(from, partBytesMax).map(({ index, term: of, kind, data }) => ({
+export function hashLogEntries(raft: RaftView, fromIndex: number): ResponseTo<'log'> {
+  const entries = raft.entries(fromIndex, pageBytesMax).map(({ index, term, kind, data }) => ({
     index,
-    term: of,
+    term,
     hash: crc32c(data, 0, data.length, kind.length)
   }))
-  return { term, isLeader: raft.isLeader, commit, lastIndex, entries }
+  return { term: raft.term, isLeader: raft.isLeader, commit: raft.commit, lastIndex: raft.lastIndex, entries }
 }

@@ -1,14 +1,17 @@
-// Details: what a member tells an onlooker in the simulator after each turn. lib/page/views/raft/raft-members.ts reads it.
+// Describes a member's Raft state for the dashboard. The simulator records it after each turn, and
+// lib/page/views/raft/raft-members.ts reads it.
 
 import type { Details } from '../../../runtime/actor/index.js'
-import type { Replica } from '../member.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type { Ticker } from '../consensus/ticker.js'
 
 const entriesMax = 12
 
-/** `hintMs`: when it campaigns at the latest if it has no leader by then, because the connection to the last one was closed. */
-export function detailsOf(replica: Replica | undefined, hintMs: number): Details {
-  if (replica === undefined) return { facts: { role: 'recovering' } }
-  const { raft, pace } = replica
+/**
+ * `earlyCampaignMs` is the time at which the member campaigns to replace a dead leader, unless it has a new one by
+ * then.
+ */
+export function describeRaft(raft: RaftView, ticker: Pick<Ticker, 'timeAfter'>, earlyCampaignMs: number): Details {
   const { role, vote, supporters, lastIndex, commit, terms, timeout } = raft.insight(entriesMax)
   return {
     facts: {
@@ -23,8 +26,8 @@ export function detailsOf(replica: Replica | undefined, hintMs: number): Details
       terms: terms.join(' ')
     },
     timeout: timeout && {
-      dueMs: Math.min(pace.msAfter(timeout.leftTicks), raft.leader === null ? hintMs : Number.POSITIVE_INFINITY),
-      lengthMs: Math.round(pace.msAfter(timeout.ticks) - pace.msAfter(0))
+      dueMs: Math.min(ticker.timeAfter(timeout.leftTicks), raft.leader === null ? earlyCampaignMs : Number.POSITIVE_INFINITY),
+      lengthMs: Math.round(ticker.timeAfter(timeout.ticks) - ticker.timeAfter(0))
     }
   }
 }

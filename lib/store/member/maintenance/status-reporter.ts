@@ -1,91 +1,118 @@
-// Status: what a member says of itself, once or on each change of who leads. It is this member's view, and may be behind.
+// Reports a member's status in three ways: on request, as a stream of leadership changes, and as the actor's published
+// facts. All three give this member's own view, which may be out of date.
 
-import { type Context, type Refusal, refuse, type Sink, type Turn } from '../../../runtime/actor/index.js'
-import type { StoreAlarm } from '../../storage/index.js'
-import type { Replica } from '../member.js'
-import type { StoreMemberProtocol } from '../protocol.js'
-import { alarmsOf } from './alarm-service.js'
+import { refuse, type Sink } from '../../../runtime/actor/index.js'
+import type { Membership } from '../../raft/index.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type { ContextFor, MemberContext, ReadonlyContext, ResultFor } from '../context.js'
+import type { LeadershipStatus, StoreStatus } from '../protocol.js'
+import type { StateMachineView } from '../state-machine.js'
+import type { AlarmService } from './alarm-service.js'
 
-export interface StoreStatus {
-  readonly address: string
-  readonly leader: string | null
-  readonly term: number
-  readonly raftIndex: number // Known to be committed.
-  readonly appliedIndex: number
-  readonly revision: number
-  readonly compactRevision: number
-  /** The size of all readable versions. The state is held in memory, with no unused space. */
-  readonly dbBytes: number
-  readonly dbBytesInUse: number
-  readonly isLearner: boolean
-  /** What is raised, and, as NOSPACE, whose disk is full as far as this member knows: a leader of all, others of themselves. */
-  readonly alarms: readonly StoreAlarm[]
-  readonly errors: readonly string[]
+interface PublishedStatus extends LeadershipStatus {
+  readonly membership?: Membership
+  readonly alarms: string
+  readonly logIndex: number
+  readonly commitIndex: number
+  readonly atMs: number
 }
 
-/** What goes into the header of every answer of a gateway. */
-export interface StoreStanding {
-  readonly term: number
-  readonly leader: string | null
-  readonly isLearner: boolean
+interface Dependencies {
+  readonly raft: RaftView
+  readonly stateMachine: StateMachineView
+  readonly alarms: Pick<AlarmService, 'listKnown' | 'formatOwn'>
 }
 
-export type StandingSinks = Set<Sink<StoreStanding>>
+const subscribersMax = 100
+/** The log indexes change with every write, so publishing them after each batch would cost too much. */
+const indexesEveryMs = 1_000
 
-const watchersMax = 100
-const starting = (): Refusal => refuse('no leader', 'this member is recovering')
+export class StatusReporter {
+  readonly #deps: Dependencies
+  readonly #subscribers = new Set<Sink<LeadershipStatus>>()
+  #published: PublishedStatus = { term: -1, leader: null, isLearner: false, alarms: '', logIndex: 0, commitIndex: 0, atMs: 0 }
 
-interface HasReplica {
-  readonly replica: Replica | undefined
-}
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+  }
 
-export const statusHandlers = {
-  status: (ctx: Context<StoreMemberProtocol, any>, { replica }: HasReplica): StoreStatus | Refusal =>
-    replica === undefined ? starting() : statusOf(ctx, replica),
-  standing(ctx: Turn<StoreMemberProtocol, any, any>, { replica }: HasReplica): Sink<StoreStanding> | Refusal {
-    if (replica === undefined) return starting()
-    if (replica.standing.size >= watchersMax) return refuse('overloaded', `${watchersMax} watch the standing of this member`)
-    const sink = ctx.stream() as Sink<StoreStanding>
-    replica.standing.add(sink)
-    sink.push(standingOf(replica))
+  current(ctx: ReadonlyContext): StoreStatus {
+    const { raft, stateMachine, alarms } = this.#deps
+    const { mvcc, appliedIndex } = stateMachine
+    const address = ctx.self
+    const { leader, term, commit } = raft.status()
+    const dbBytes = mvcc.keyspace.bytes
+    return {
+      address,
+      leader,
+      term,
+      raftIndex: commit,
+      appliedIndex,
+      revision: mvcc.revision,
+      compactRevision: mvcc.compactRevision,
+      dbBytes,
+      dbBytesInUse: dbBytes,
+      isLearner: raft.membership.learners.includes(address),
+      alarms: alarms.listKnown(ctx),
+      errors: leader === null ? ['etcdserver: no leader'] : []
+    }
+  }
+
+  watchLeadership(ctx: ContextFor<'standing'>): ResultFor<'standing'> {
+    if (this.#subscribers.size >= subscribersMax) return refuse('overloaded', `${subscribersMax} watch the standing of this member`)
+    const sink = ctx.stream()
+    this.#subscribers.add(sink)
+    sink.push(leadershipOf(this.#deps.raft))
     return sink
   }
-}
 
-function statusOf(ctx: Context<StoreMemberProtocol, any>, replica: Replica): StoreStatus {
-  const { raft, applied, mvcc } = replica
-  const address = ctx.self
-  const { leader, term, commit } = raft.status()
-  const dbBytes = mvcc.keyspace.bytes
-  return {
-    address,
-    leader,
-    term,
-    raftIndex: commit,
-    appliedIndex: applied.index,
-    revision: mvcc.revision,
-    compactRevision: mvcc.compactRevision,
-    dbBytes,
-    dbBytesInUse: dbBytes,
-    isLearner: raft.membership.learners.includes(address),
-    alarms: alarmsOf(ctx, replica),
-    errors: leader === null ? ['etcdserver: no leader'] : []
+  /**
+   * Returns false if the sink is not a subscriber's. A subscriber that regains credit gets the latest status, which it
+   * may have missed.
+   */
+  handleSinkEvent(sink: Sink<unknown>, event: 'credit' | 'closed'): boolean {
+    if (!this.#subscribers.has(sink)) return false
+    if (event === 'closed') this.#subscribers.delete(sink)
+    else sink.push(leadershipOf(this.#deps.raft))
+    return true
+  }
+
+  /**
+   * Publishes a change of the leadership or the alarms. While there is no leader, it also publishes a change of the
+   * voters.
+   */
+  publishChanges(ctx: MemberContext): void {
+    const { raft } = this.#deps
+    const { term, leader } = raft
+    const last = this.#published
+    const alarms = this.#deps.alarms.formatOwn(ctx.self)
+    const isSameLeadership = term === last.term && leader === last.leader && !raft.isVoter === last.isLearner
+    if (isSameLeadership && alarms === last.alarms && (leader !== null || raft.membership === last.membership)) return
+    this.#publish(ctx, alarms)
+    if (isSameLeadership) return
+    const leadership = leadershipOf(raft)
+    for (const sink of this.#subscribers) sink.push(leadership)
+    if (raft.isLeader) ctx.log('became leader', { term })
+  }
+
+  publishIndexes(ctx: MemberContext): void {
+    const { raft } = this.#deps
+    const last = this.#published
+    if (ctx.nowMs - last.atMs < indexesEveryMs) return
+    if (raft.lastIndex !== last.logIndex || raft.commit !== last.commitIndex) this.#publish(ctx, last.alarms)
+  }
+
+  #publish(ctx: MemberContext, alarms: string): void {
+    const { raft, stateMachine } = this.#deps
+    const { term, leader, membership, lastIndex: logIndex, commit: commitIndex } = raft
+    const { appliedIndex } = stateMachine
+    const isLearner = !raft.isVoter
+    this.#published = { term, leader, membership, isLearner, alarms, logIndex, commitIndex, atMs: ctx.nowMs }
+    const role = raft.isLeader ? 'leader' : isLearner ? 'learner' : 'follower'
+    // Without a leader, the voters show which members an election needs.
+    const voters = leader === null && { voters: membership.voters.join(' ') }
+    ctx.show({ role, term, leader: leader ?? '', logIndex, commitIndex, appliedIndex, ...voters, ...(alarms === '' ? {} : { alarms }) })
   }
 }
 
-const standingOf = ({ raft: { term, leader, isVoter } }: Replica): StoreStanding => ({ term, leader, isLearner: !isVoter })
-
-/** To be called when the term or the leader is another. A watcher that does not read hears of the latest when it does. */
-export function standingChanged(replica: Replica): void {
-  const standing = standingOf(replica)
-  for (const sink of replica.standing) sink.push(standing)
-}
-
-/** Whether the sink is of a standing. */
-export function standingSinkChanged(replica: Replica, sink: Sink<unknown>, event: 'credit' | 'closed'): boolean {
-  const { standing } = replica
-  if (!standing.has(sink as Sink<StoreStanding>)) return false
-  if (event === 'closed') standing.delete(sink as Sink<StoreStanding>)
-  else sink.push(standingOf(replica))
-  return true
-}
+const leadershipOf = ({ term, leader, isVoter }: RaftView): LeadershipStatus => ({ term, leader, isLearner: !isVoter })

@@ -1,68 +1,76 @@
-// Placement: who starts the store of a member that was added, and ends that of one that was removed: the supervisor of the whole
-// cluster, asked by whoever leads the store. Who votes only until a joint membership is left runs until then. By level: each leader tells once what there should be, and what there is already stays.
+// Asks the cluster's supervisor to start the actors of added members and to stop those of removed members. A replaced
+// voter keeps running until joint consensus ends.
+//
+// The requests are level-triggered: each leader sends the whole membership, and actors that already run are left alone.
 
-import { type Context, machineOf, type Ref } from '../../../runtime/actor/index.js'
+import { machineOf, type Ref } from '../../../runtime/actor/index.js'
 import { type Membership, membersOf } from '../../raft/index.js'
-import type { Replica } from '../member.js'
+import type { MemberConfig } from '../config.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type { MemberContext } from '../context.js'
 
-/** What the supervisor of a cluster understands of this. */
-export interface StorePlace {
+/** The part of the supervisor's protocol that starts and stops actors. */
+interface PlacementProtocol {
   place(child: { readonly address: string; readonly actor: string; readonly args: unknown; readonly thread: string }): void
   displace(child: { readonly address: string }): void
 }
 
-/** An actor that runs in the thread of each member (docs/reference/etcd.md). Its arguments are the same everywhere. */
-export interface Beside {
-  readonly actor: string
-  readonly args: unknown
+interface Dependencies {
+  readonly config: MemberConfig
+  readonly raft: RaftView
 }
 
-export interface Placer {
-  readonly supervisor: Ref<StorePlace>
-  /** The arguments for each member's store actor. */
-  readonly args: unknown
-  readonly beside: readonly Beside[]
-}
+/** Only this many of the latest removals are sent. Earlier leaders have sent the older ones. */
+const removalsSentMax = 100
+const retryEveryMs = 2_000
 
-/** What the supervisor was told last, and when that was looked at last. */
-export interface Placing {
-  placed: Membership | undefined
-  placedMs: number
-}
+export class Placement {
+  readonly #deps: Dependencies
+  /** The membership that this leader last sent to the supervisor. */
+  #sent: Membership | undefined
+  #lastRetryMs = 0
 
-const nextTo = (address: string, actor: string): string => `${machineOf(address)}/${actor}`
-const removedToldMax = 100 // The last ones; those before were told by leaders before.
-const placeAgainMs = 2_000
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+  }
 
-/** Whoever leads has the members run that there are, and no others. */
-export function place(ctx: Context<any, any>, { raft }: Replica, placing: Placing, placer: Placer | undefined): void {
-  if (placer === undefined) return
-  if (!raft.isLeader) placing.placed = undefined
-  else if (placing.placed !== raft.membership) {
-    placing.placed = raft.membership
-    placeMembers(ctx, placer, raft.membership)
+  /** Sends the membership to the supervisor if this member leads and has not sent it yet. */
+  reconcile(ctx: MemberContext): void {
+    const { config, raft } = this.#deps
+    if (!raft.isLeader) this.#sent = undefined
+    else if (this.#sent !== raft.membership) {
+      this.#sent = raft.membership
+      placeMembers(ctx, config, raft.membership)
+    }
+  }
+
+  /**
+   * Repeats the request if the leader has never heard from some member. Without a leader, every member sends it: a
+   * restarted cluster only starts its founders, and an election may need members that were added later.
+   */
+  retry(ctx: MemberContext): void {
+    const { config, raft } = this.#deps
+    if (config.supervisor === undefined || ctx.nowMs - this.#lastRetryMs < retryEveryMs) return
+    this.#lastRetryMs = ctx.nowMs
+    if (raft.leader === null) placeMembers(ctx, config, { ...raft.membership, removed: [] })
+    else if (raft.isLeader && raft.status().peers.some(({ silentTicks }) => silentTicks === null)) this.#sent = undefined
   }
 }
 
-/**
- * A member that is not heard at all may have been placed in vain: by level, its supervisor is told again. And where nobody leads, perhaps nobody
- * does because those it takes do not run: a cluster that is started again begins with its founders, who may know of others.
- */
-export function placeAgain(ctx: Context<any, any>, { raft }: Replica, placing: Placing, placer: Placer | undefined): void {
-  if (placer === undefined || ctx.nowMs - placing.placedMs < placeAgainMs) return
-  placing.placedMs = ctx.nowMs
-  if (raft.leader === null) placeMembers(ctx, placer, { ...raft.membership, removed: [] })
-  else if (raft.isLeader && raft.status().peers.some(({ silentTicks }) => silentTicks === null)) placing.placed = undefined
-}
-
-export function placeMembers(ctx: Context<any, any>, { supervisor, args, beside }: Placer, membership: Membership): void {
+/** Asks the supervisor, if there is one, to run the members with their sidecars and to stop the removed ones. */
+export function placeMembers(ctx: MemberContext, config: MemberConfig, membership: Membership): void {
+  if (config.supervisor === undefined) return
+  const supervisor = config.supervisor as Ref<PlacementProtocol>
+  const sidecars = config.beside ?? []
   for (const address of membersOf(membership)) {
-    ctx.tell(supervisor, 'place', { address, actor: 'store', args, thread: address })
-    for (const { actor, args: its } of beside)
-      ctx.tell(supervisor, 'place', { address: nextTo(address, actor), actor, args: its, thread: address })
+    ctx.tell(supervisor, 'place', { address, actor: 'store', args: config, thread: address })
+    for (const { actor, args } of sidecars)
+      ctx.tell(supervisor, 'place', { address: sidecarAddress(address, actor), actor, args, thread: address })
   }
-  for (const address of membership.removed.slice(-removedToldMax)) {
+  for (const address of membership.removed.slice(-removalsSentMax)) {
     ctx.tell(supervisor, 'displace', { address })
-    for (const { actor } of beside) ctx.tell(supervisor, 'displace', { address: nextTo(address, actor) })
+    for (const { actor } of sidecars) ctx.tell(supervisor, 'displace', { address: sidecarAddress(address, actor) })
   }
 }
+
+const sidecarAddress = (member: string, actor: string): string => `${machineOf(member)}/${actor}`

@@ -1,76 +1,155 @@
-// Removal: what a member leaves behind on its disk that was removed: that it was, so that its next life does not begin even if nobody is
-// left who would tell it; whom it knew as members then, so that a cluster of which all founders are gone finds those that came after; and
-// the last entry that it knew to be decided, which each of its lives tells them: of two voters the other may not know yet.
+// Makes sure that a removed member finds out about its removal, and stops for good.
+//
+// The member leaves a tombstone file on its disk. This keeps its later incarnations from starting, even if no peer is
+// left to tell them about the removal.
 
 import { disk } from '../../../io/disk/index.js'
-import { ask, type Context, type Flow } from '../../../runtime/actor/index.js'
+import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { type Decided, membersOf } from '../../raft/index.js'
-import { isMute } from '../disk/disk-reserve.js'
-import { type Replica, saveBatch } from '../member.js'
-import type { StoreMemberProtocol } from '../protocol.js'
+import { type MemberConfig, tickMsOf } from '../config.js'
+import type { RaftOutbox } from '../consensus/raft-outbox.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type { MemberContext, MemberRef, ReadonlyContext } from '../context.js'
+import type { DiskReserve } from '../disk/disk-reserve.js'
+import type { DurableLog } from '../disk/durable-log.js'
+import { placeMembers } from './placement.js'
 
-type MemberContext = Context<StoreMemberProtocol, any>
-
-export const removedReason = 'it was removed from the store, and its address is not used again: delete its directory'
-
-const noteName = 'removed'
-const noteTimeoutMs = 5_000
-
-export const isRemovalNote = ({ name }: { readonly name: string }): boolean => name === noteName
-
-interface Removal {
-  /** None if it lost its log. */
+interface Tombstone {
+  /**
+   * The members at the time of the removal, by which a cluster whose founders are all gone finds their successors. The
+   * list is empty if the member had lost its log.
+   */
   readonly members: readonly string[]
+  /**
+   * The last entry that the member knew to be committed. If there were two voters, the other one cannot find out by
+   * itself that the removal was committed.
+   */
   readonly decided?: Decided
 }
 
-const nothingKnown: Removal = { members: [] }
+interface Dependencies {
+  readonly config: MemberConfig
+  readonly raft: RaftView
+  readonly log: Pick<DurableLog, 'save'>
+  readonly reserve: Pick<DiskReserve, 'isExhausted'>
+  readonly outbox: Pick<RaftOutbox, 'sendAllNotifications'>
+}
+
+export const removedReason = 'it was removed from the store, and its address is not used again: delete its directory'
+export const tombstoneFileName = 'removed'
+const tombstoneTimeoutMs = 5_000
+const emptyTombstone: Tombstone = { members: [] }
+
+export class Removal {
+  readonly #deps: Dependencies
+  #remindersSent = 0
+
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+  }
+
+  isRemoved(member: string): boolean {
+    return this.#deps.raft.membership.removed.includes(member)
+  }
+
+  /** Notifies a member that it was removed. */
+  notify(ctx: MemberContext, member: string): void {
+    ctx.tell(member as MemberRef, 'removed', { decided: this.#deps.raft.decided })
+  }
+
+  /**
+   * A learner never starts an election, so it would not find out that it was removed. It pings a random member, which
+   * replies with `removed` if that is the case.
+   */
+  pingIfLeaderless(ctx: MemberContext): void {
+    const { raft } = this.#deps
+    if (raft.isVoter || raft.leader !== null) return
+    const members = membersOf(raft.membership)
+    const peer = members[Math.floor(ctx.random() * members.length)]
+    if (peer !== undefined && peer !== ctx.self) ctx.tell(peer as MemberRef, 'raft', { messages: [] })
+  }
+
+  /**
+   * If no supervisor stops removed members, the leader notifies them in turn. A removed member whose known peers are
+   * all gone has no other way to find out.
+   */
+  remindNext(ctx: MemberContext): void {
+    if (!this.#mustRemind()) return
+    const { removed } = this.#deps.raft.membership
+    this.notify(ctx, removed[this.#remindersSent++ % removed.length] as string)
+  }
+
+  /** Returns the time for the next call of `remindNext`, or undefined if this member sends no reminders. */
+  nextReminderMs(ctx: ReadonlyContext): number | undefined {
+    return this.#mustRemind() ? ctx.nowMs + tickMsOf(this.#deps.config) : undefined
+  }
+
+  /**
+   * Saves and announces the commit index before this member leaves, and returns its tombstone. A follower does this
+   * too, because an earlier incarnation may have led and died before it announced the commit.
+   */
+  prepareToLeave(ctx: MemberContext, reported: Decided | undefined): Tombstone {
+    const { raft, log, reserve, outbox } = this.#deps
+    const { term, vote, commit, saved, membership } = raft.status()
+    // The saved commit index must not point beyond the saved log. Without disk space, a peer notifies the next
+    // incarnation.
+    if (!reserve.isExhausted) log.save(ctx, { hardState: { term, vote, commit: Math.min(commit, saved) } })
+    outbox.sendAllNotifications(ctx)
+    const decided = reported !== undefined && reported.index > raft.decided.index ? reported : raft.decided
+    const tombstone = { members: membersOf(membership), decided }
+    announceCommit(ctx, tombstone)
+    return tombstone
+  }
+
+  #mustRemind(): boolean {
+    const { config, raft } = this.#deps
+    return config.supervisor === undefined && raft.isLeader && raft.membership.removed.length > 0
+  }
+}
 
 /**
- * What a member that was removed still has to say, and to keep; gives the members it knows. Nobody else may know yet that its removal is decided,
- * and of two voters the other could not find out. `told`: what it was told when it was told to go. `replica` is undefined in a life that has the note only, or no log: such a one tells
- * what is decided once more, since what the life before told may have been lost.
+ * Writes the tombstone and stops the actor. `removal` is undefined if the member found out during recovery. `reported`
+ * is the committed entry that came with a peer's `removed` message.
  */
-export function* sayGoodbye(ctx: MemberContext, replica: Replica | undefined, told?: Decided): Flow<readonly string[]> {
-  const own = replica === undefined ? undefined : lastWords(ctx, replica, told)
-  if (own !== undefined) tellDecided(ctx, own)
-  const note = yield* ask(ctx.port(disk), noteTimeoutMs, 'readFile', { name: noteName })
-  const noted = note.ok && note.value !== null ? removalOf(note.value) : undefined
-  if (noted === undefined) {
-    const bytes = new TextEncoder().encode(JSON.stringify(own ?? nothingKnown))
-    const written = yield* ask(ctx.port(disk), noteTimeoutMs, 'writeFile', { name: noteName, bytes })
-    if (!written.ok) ctx.log('removal not noted', { ...written.error })
-  }
-  if (own !== undefined) return own.members
-  const removal = noted ?? nothingKnown
-  tellDecided(ctx, removal)
-  return removal.members
+export function* leaveCluster(
+  ctx: MemberContext,
+  config: MemberConfig,
+  removal: Removal | undefined,
+  reported: Decided | undefined
+): Flow<void> {
+  const current = removal?.prepareToLeave(ctx, reported)
+  const stored = yield* readOrCreateTombstone(ctx, current ?? emptyTombstone)
+  if (current === undefined) announceCommit(ctx, stored) // The previous incarnation's messages may have been lost.
+  // The supervisor must not restart this member. It also gets the other members, which it may not know yet.
+  const voters = (current ?? stored).members.filter(member => member !== ctx.self)
+  placeMembers(ctx, config, { voters, learners: [], removed: [ctx.self] })
+  ctx.stop(removedReason)
 }
 
-/** It may have led in an earlier life, and died before it told. */
-function lastWords(ctx: MemberContext, replica: Replica, told: Decided | undefined): Removal {
-  const { news, raft } = replica
-  const { term, vote, commit, saved, membership } = raft.status()
-  // So that its next life knows; over a full disk that one is told again. What is committed and not saved yet would be missing in its log.
-  if (!isMute(replica.room)) saveBatch(ctx, replica, { hardState: { term, vote, commit: Math.min(commit, saved) } })
-  for (const { message } of news.held.values()) ctx.tell(message.to as typeof ctx.self, 'raft', { messages: [message] })
-  const { decided } = raft
-  return { members: membersOf(membership), decided: told !== undefined && told.index > decided.index ? told : decided }
-}
-
-function tellDecided(ctx: MemberContext, { members, decided }: Removal): void {
+function announceCommit(ctx: MemberContext, { members, decided }: Tombstone): void {
   if (decided === undefined) return
-  for (const member of members) if (member !== ctx.self) ctx.tell(member as typeof ctx.self, 'decided', decided)
+  for (const member of members) if (member !== ctx.self) ctx.tell(member as MemberRef, 'decided', decided)
 }
 
-/** Nothing if it has decayed. An earlier program wrote the members alone. */
-function removalOf(bytes: Uint8Array): Removal {
+function* readOrCreateTombstone(ctx: MemberContext, tombstone: Tombstone): Flow<Tombstone> {
+  const existing = yield* ask(ctx.port(disk), tombstoneTimeoutMs, 'readFile', { name: tombstoneFileName })
+  if (existing.ok && existing.value !== null) return parseTombstone(existing.value)
+  const bytes = new TextEncoder().encode(JSON.stringify(tombstone))
+  const written = yield* ask(ctx.port(disk), tombstoneTimeoutMs, 'writeFile', { name: tombstoneFileName, bytes })
+  if (!written.ok) ctx.log('removal not noted', { ...written.error })
+  return tombstone
+}
+
+/** Returns an empty tombstone if the file is corrupt. Files from older releases contain only the array of members. */
+function parseTombstone(bytes: Uint8Array): Tombstone {
   try {
-    const note: any = JSON.parse(new TextDecoder().decode(bytes))
-    const members = (Array.isArray(note) ? note : note.members).filter((member: unknown) => typeof member === 'string')
-    const { index, term } = note.decided ?? {}
+    const json: string[] | Tombstone = JSON.parse(new TextDecoder().decode(bytes))
+    const unchecked: Tombstone = Array.isArray(json) ? { members: json } : json
+    const members = unchecked.members.filter(member => typeof member === 'string')
+    if (!unchecked.decided) return { members }
+    const { index, term } = unchecked.decided
     return Number.isSafeInteger(index) && Number.isSafeInteger(term) ? { members, decided: { index, term } } : { members }
   } catch {
-    return nothingKnown
+    return emptyTombstone
   }
 }

@@ -1,30 +1,42 @@
-// Recovery: how a member begins: from its log, or, if that is damaged, cut or gone, from the others (rejoining.ts).
+// Recovers a member's state from its log and its snapshot. If they are damaged, truncated or missing, the member gets
+// its state from the leader instead (rejoin.ts).
 
 import { disk } from '../../../io/disk/index.js'
-import { ask, type Context, type Flow, type Mark, type Segment, someMark } from '../../../runtime/actor/index.js'
+import { ask, type Flow, type Mark, type Segment, someMark } from '../../../runtime/actor/index.js'
 import { Mvcc } from '../../mvcc/index.js'
-import type { SnapshotMeta } from '../../raft/index.js'
+import { foundedBy, type SnapshotMeta } from '../../raft/index.js'
 import { Recovery, type WalIdentity, type WalRecovered, WalWriter } from '../../wal/index.js'
-import { diskTimeoutMs, lifeOf, lossOf, optionsOf, type RecoveryArgs, raftConfigOf } from '../config.js'
-import { askForRoom, newRoom, roomBytesDefault } from '../disk/disk-reserve.js'
-import { newReplica, type Replica } from '../member.js'
-import { isRemoved } from '../membership/membership-service.js'
-import { isRemovalNote, removedReason } from '../membership/removal.js'
-import type { StoreMemberProtocol } from '../protocol.js'
-import { isSnapshotFault, type SnapshotFault, type SnapshotHeader } from '../snapshots/file-format.js'
-import { readInParts } from '../snapshots/file-io.js'
-import { removeOldFiles } from '../snapshots/snapshotter.js'
+import { diskTimeoutMs, type MemberConfig, walOptionsOf } from '../config.js'
+import type { MemberContext } from '../context.js'
+import { DiskReserve } from '../disk/disk-reserve.js'
+import { placeMembers } from '../membership/placement.js'
+import { removedReason, tombstoneFileName } from '../membership/removal.js'
+import { isSnapshotError, type SnapshotError, type SnapshotHeader } from '../snapshots/file-format.js'
+import { loadSnapshot, removeSnapshotsBefore } from '../snapshots/file-io.js'
+import { createRecoveredState, describeLogDamage, type RecoveredState } from './recovered-state.js'
 import { rejoin } from './rejoin.js'
 
-type MemberContext = Context<StoreMemberProtocol, any>
-
-/** `lost` is called if this member has to rejoin: it has no past to speak of. `heard`: who spoke to it meanwhile. A text says why it cannot begin. */
-export function* begin(ctx: MemberContext, args: RecoveryArgs, lost: () => void, heard: ReadonlySet<string>): Flow<Replica | string> {
+/**
+ * Returns the recovered state, or the reason why the member cannot start. If the member has to rejoin, `onDataLoss` is
+ * called first. `contacts` holds the peers that have sent a message since the actor started.
+ */
+export function* recoverMember(
+  ctx: MemberContext,
+  config: MemberConfig,
+  contacts: ReadonlySet<string>,
+  onDataLoss: () => void
+): Flow<RecoveredState | string> {
   const found = yield* ask(ctx.port(disk), diskTimeoutMs, 'recover')
   if (!found.ok) return `the disk cannot be read: ${found.error.detail}`
-  const { segments, files, mark = args.knownMembers?.includes(ctx.self) === true ? someMark : undefined } = found.value
-  if (files.some(isRemovalNote)) return removedReason
-  const identity: WalIdentity = { clusterId: args.clusterId, memberId: ctx.self }
+  const { segments, files, mark = config.knownMembers?.includes(ctx.self) === true ? someMark : undefined } = found.value
+  if (files.some(({ name }) => name === tombstoneFileName)) return removedReason
+  const identity: WalIdentity = { clusterId: config.clusterId, memberId: ctx.self }
+  const rejoinAfter = (loss: string): Flow<RecoveredState | string> => {
+    onDataLoss()
+    // Only the founders start with the cluster. If they have all lost their data, they need the other members to run.
+    placeMembers(ctx, config, foundedBy(config.knownMembers ?? []))
+    return rejoin(ctx, config, identity, contacts, loss)
+  }
   const log = yield* readLog(ctx, segments, identity, mark)
   if (typeof log === 'string') return log
   if (log.verdict === 'foreign')
@@ -32,22 +44,18 @@ export function* begin(ctx: MemberContext, args: RecoveryArgs, lost: () => void,
   if (log.verdict === 'damaged') {
     const { sequence, offset, reason } = log
     ctx.log('log damaged', { segment: sequence, offset, reason, next: 'rejoins from the other members' })
-    lost()
-    return yield* rejoin(ctx, args, identity, heard, lossOf(log))
+    return yield* rejoinAfter(describeLogDamage(log))
   }
   if (log.verdict === 'torn') ctx.log('torn tail cut', { segment: log.tail.sequence, length: log.tail.length })
-  const replica = yield* fromLog(ctx, args, identity, segments, log)
-  if (typeof replica === 'string') return replica
-  if ('loss' in replica) {
-    lost()
-    return yield* rejoin(ctx, args, identity, heard, replica.loss)
-  }
-  if (isRemoved(ctx.self, replica)) return removedReason
-  yield* removeOldFiles(ctx, files, replica.applied.snapshotIndex)
-  return replica
+  const state = yield* restoreFromLog(ctx, config, identity, segments, log)
+  if (typeof state === 'string') return state
+  if ('loss' in state) return yield* rejoinAfter(state.loss)
+  if (state.raft.membership.removed.includes(ctx.self)) return removedReason
+  yield* removeSnapshotsBefore(ctx, files, state.stateMachine.appliedIndex)
+  return state
 }
 
-/** One segment at a time is in memory. */
+/** Reads the log with only one segment in memory at a time. */
 function* readLog(
   ctx: MemberContext,
   segments: readonly Segment[],
@@ -63,13 +71,13 @@ function* readLog(
   return recovery.finish(mark)
 }
 
-function* fromLog(
+function* restoreFromLog(
   ctx: MemberContext,
-  args: RecoveryArgs,
+  config: MemberConfig,
   identity: WalIdentity,
   segments: readonly Segment[],
   log: WalRecovered
-): Flow<Replica | { readonly loss: string } | string> {
+): Flow<RecoveredState | { readonly loss: string } | string> {
   if (segments.length > 0) {
     const repaired = yield* ask(ctx.port(disk), diskTimeoutMs, 'repair', { sequence: log.tail.sequence, length: log.tail.length })
     if (!repaired.ok) return `the log cannot be repaired: ${repaired.error.detail}`
@@ -77,46 +85,46 @@ function* fromLog(
   let mvcc = new Mvcc()
   let snapshotMeta: SnapshotMeta | null = null
   if (log.snapshot !== undefined) {
-    const read = yield* readInParts(ctx, log.snapshot.fileName, loadedBytes =>
+    const read = yield* loadSnapshot(ctx, log.snapshot.fileName, loadedBytes =>
       ctx.show({ role: 'recovering', term: 0, leader: '', loadedBytes })
     )
     if (!read.ok) return `the snapshot cannot be read: ${read.error.detail}`
     const content = read.value
-    const misfit = isSnapshotFault(content) ? content : misfitOfSnapshot(content.header, args.clusterId, log.snapshot)
-    if (misfit?.fault === 'newer') return `the snapshot cannot be read: ${misfit.reason}`
-    if (misfit !== undefined) {
-      ctx.log('snapshot damaged', { file: log.snapshot.fileName, reason: misfit.reason, next: 'rejoins from the other members' })
-      return { loss: `${log.snapshot.fileName} is damaged (${misfit.reason})` }
+    const error = isSnapshotError(content) ? content : checkSnapshotHeader(content.header, config.clusterId, log.snapshot)
+    if (error?.problem === 'newer') return `the snapshot cannot be read: ${error.reason}`
+    if (error !== undefined) {
+      ctx.log('snapshot damaged', { file: log.snapshot.fileName, reason: error.reason, next: 'rejoins from the other members' })
+      return { loss: `${log.snapshot.fileName} is damaged (${error.reason})` }
     }
-    if (!isSnapshotFault(content)) {
+    if (!isSnapshotError(content)) {
       mvcc = content.mvcc
       snapshotMeta = { index: log.snapshot.index, term: log.snapshot.term, membership: content.header.membership }
     }
   }
-  const room = newRoom(args.roomBytes ?? roomBytesDefault)
-  yield* askForRoom(ctx, room)
+  const reserve = new DiskReserve(config.roomBytes)
+  yield* reserve.refill(ctx)
   const hardState = log.hardState ?? { term: 0, vote: null, commit: log.snapshot?.index ?? 0 }
-  const fresh = log.hardState === undefined && log.snapshot === undefined && log.entries.length === 0
-  return newReplica({
-    clusterId: args.clusterId,
-    config: raftConfigOf(ctx, args),
-    recovered: fresh ? null : { hardState, entries: log.entries, snapshot: snapshotMeta },
-    snapshot: log.snapshot,
+  const isNewMember = log.hardState === undefined && log.snapshot === undefined && log.entries.length === 0
+  return createRecoveredState(ctx, config, {
+    recovered: isNewMember ? null : { hardState, entries: log.entries, snapshot: snapshotMeta },
     mvcc,
-    wal: new WalWriter(optionsOf(args, identity), log.tail, { hardState: log.hardState, snapshot: log.snapshot, entries: log.entries }),
+    wal: new WalWriter(walOptionsOf(config, identity), log.tail, {
+      hardState: log.hardState,
+      snapshot: log.snapshot,
+      entries: log.entries
+    }),
     segments: log.segments,
-    life: lifeOf(ctx),
-    room
+    reserve
   })
 }
 
-/** Whether a good file is the one that the log speaks of. */
-function misfitOfSnapshot(
+/** Checks that an intact snapshot file is the one that the log's marker names. */
+function checkSnapshotHeader(
   header: SnapshotHeader,
   clusterId: string,
   marker: { readonly index: number; readonly term: number }
-): SnapshotFault | undefined {
-  if (header.clusterId !== clusterId) return { fault: 'damaged', reason: `the file is of cluster ${header.clusterId}` }
+): SnapshotError | undefined {
+  if (header.clusterId !== clusterId) return { problem: 'damaged', reason: `the file is of cluster ${header.clusterId}` }
   if (header.index === marker.index && header.term === marker.term) return undefined
-  return { fault: 'damaged', reason: `the file is of entry ${header.index} of term ${header.term}` }
+  return { problem: 'damaged', reason: `the file is of entry ${header.index} of term ${header.term}` }
 }

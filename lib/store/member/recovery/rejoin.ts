@@ -1,153 +1,128 @@
-// Rejoining: how a member begins that lost its past.
+// Brings back a member that has lost its data.
 //
-// A member whose log is damaged, cut or gone may have forgotten votes it gave and entries it acknowledged. So it takes no part, and asks its leader to
-// make it a learner. That is decided by a majority of the voters without it, for it acknowledges nothing. Then it begins anew, with the
-// leader's state of that very entry or a later one, in the leader's term with its vote given to that leader; and once it has nearly all
-// that the leader has, the leader makes it a voter again.
+// A member whose log is damaged, truncated or missing may have forgotten its votes and the entries that it
+// acknowledged. So it takes no part in Raft, and asks the leader to demote it to a learner. A majority of the voters
+// must commit the demotion without this member. It then starts from the leader's snapshot of that entry or a later one,
+// in the leader's term and with its vote given to that leader. The leader promotes it again once it has nearly the
+// whole log.
 //
-// Why it does no harm. That majority shares a member other than this one with every majority in which a vote or an acknowledgement of its
-// former life was one. Who was elected with such a vote, or may yet be, asked for it before the entry was proposed, and who holds the
-// entry refuses a candidate that does not. What it acknowledged lies before that entry, so one that arrives late says nothing new.
-// See docs/reference/store.md.
+// This is safe because the majority that commits the demotion shares another member with every majority that counted a
+// forgotten vote or acknowledgement. A candidate that got such a vote requested it before the demotion was proposed,
+// and a member that has the demotion's entry rejects a candidate that lacks it. Forgotten acknowledgements only cover
+// earlier entries, so one that arrives late changes nothing. See docs/reference/store.md.
 //
-// The damaged log is released only once the new one is durable, in a segment behind it: a crash in between finds the
-// damage again.
+// The damaged log is only deleted after the new one is durable in a later segment. After a crash in between, recovery
+// finds the damage again.
 
 import { disk } from '../../../io/disk/index.js'
-import { ask, type Context, type Flow, refuse, sleep, type Turn } from '../../../runtime/actor/index.js'
-import { isMember } from '../../raft/index.js'
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { emptyTail, type WalIdentity, WalWriter } from '../../wal/index.js'
-import { diskTimeoutMs, lifeOf, optionsOf, type RecoveryArgs, raftConfigOf } from '../config.js'
-import { newRoom, roomBytesDefault, waitForRoom } from '../disk/disk-reserve.js'
-import { newReplica, type Replica } from '../member.js'
-import { change } from '../membership/membership-service.js'
+import { diskTimeoutMs, type MemberConfig, walOptionsOf } from '../config.js'
+import type { MemberContext, MemberRef } from '../context.js'
+import { DiskReserve } from '../disk/disk-reserve.js'
 import { removedReason } from '../membership/removal.js'
-import type { StoreMemberProtocol } from '../protocol.js'
-import { fetchSnapshot, type ReceivedSnapshot, type ReceivingFailure } from '../snapshots/receiver.js'
-import { freshSnapshot } from '../snapshots/snapshotter.js'
+import { type DownloadedSnapshot, type DownloadFailure, downloadSnapshot } from '../snapshots/download.js'
+import { createRecoveredState, type RecoveredState } from './recovered-state.js'
 
-const answerTimeoutMs = 3_000
-const snapshotTriesMax = 300 // While the leader writes it: a minute.
+const requestTimeoutMs = 3_000
+const downloadAttemptsMax = 300 // This gives the leader a minute to write its snapshot.
 const retryMs = 200
-const fullRetryMs = 1_000 // A full disk stays full for a while.
-const companyTimeoutMs = 3_000 // For another member to be heard, where none is known.
-const notesEvery = 50 // Rounds of asking.
+const fullDiskRetryMs = 1_000
+const contactTimeoutMs = 3_000 // How long a member that knows no peers waits for one to make contact.
+const logEveryRounds = 50
 
-type MemberContext = Context<StoreMemberProtocol, any>
-
-export const rejoinHandlers = {
-  rejoin(ctx: Turn<StoreMemberProtocol, any, any>, { replica }: { readonly replica: Replica | undefined }): any {
-    if (replica === undefined) return refuse('no leader', 'it recovers')
-    const member = ctx.from
-    const { isLeader, leader, membership } = replica.raft
-    const isUnknown = isLeader ? !isMember(membership, member) : membership.removed.includes(member)
-    if (isUnknown) return refuse('member not found', 'etcdserver: member not found')
-    if (!isLeader) return leader === null ? refuse('no leader', 'it does not lead') : { askInstead: leader }
-    return change(ctx, replica, { kind: 'demote', member }, later => {
-      ctx.answer(later, { index: replica.applied.index, leaderTerm: replica.raft.term })
-      ctx.run(prepare(ctx, replica))
-    })
-  }
-}
-
-/** A snapshot with what is applied now may take longer than anybody waits for an answer. */
-function* prepare(ctx: MemberContext, replica: Replica): Flow<void> {
-  yield* freshSnapshot(ctx, replica)
-}
-
-/** `heard`: who has spoken to this member in this life. `loss`: what became of its files. */
+/**
+ * Returns the new state, or the reason why the member cannot start. `contacts` holds the peers that have sent a message
+ * to this incarnation, and `loss` describes what happened to its files.
+ */
 export function* rejoin(
   ctx: MemberContext,
-  args: RecoveryArgs,
+  config: MemberConfig,
   identity: WalIdentity,
-  heard: ReadonlySet<string>,
+  contacts: ReadonlySet<string>,
   loss: string
-): Flow<Replica | string> {
+): Flow<RecoveredState | string> {
   ctx.show({ role: 'rejoining', term: 0, leader: '', problem: loss })
-  const others = [...new Set([...args.members, ...(args.knownMembers ?? [])])].filter(member => member !== ctx.self)
+  const others = [...new Set([...config.members, ...(config.knownMembers ?? [])])].filter(member => member !== ctx.self)
   if (others.length === 0) {
-    for (let waitedMs = 0; heard.size === 0 && waitedMs < companyTimeoutMs; waitedMs += retryMs) yield* sleep('real', retryMs)
-    if (heard.size === 0) return `${loss}, and there is no other member to rejoin from: restore a backup`
+    for (let waitedMs = 0; contacts.size === 0 && waitedMs < contactTimeoutMs; waitedMs += retryMs) yield* sleep('real', retryMs)
+    if (contacts.size === 0) return `${loss}, and there is no other member to rejoin from: restore a backup`
   }
-  const room = newRoom(args.roomBytes ?? roomBytesDefault)
-  yield* waitForRoom(ctx, room) // A new log that cannot be written would be begun again and again.
-  const state = yield* askLeader(ctx, others, heard, args.clusterId)
+  const reserve = new DiskReserve(config.roomBytes)
+  yield* reserve.waitForSpace(ctx) // Without space, the member would start a new log again and again.
+  const state = yield* fetchFromLeader(ctx, others, contacts, config.clusterId)
   if (typeof state === 'string') return state
   const { header, mvcc, fileName } = state
   const { index, term } = header
-  const begun = yield* ask(ctx.port(disk), diskTimeoutMs, 'rotate')
-  if (!begun.ok) return `no new log can be begun: ${begun.error.detail}`
-  const { sequence } = begun.value
-  // The snapshot may be of a later leader's entries by now. In that term nobody has this vote.
+  const rotated = yield* ask(ctx.port(disk), diskTimeoutMs, 'rotate')
+  if (!rotated.ok) return `no new log can be begun: ${rotated.error.detail}`
+  const { sequence } = rotated.value
+  // The snapshot may end with an entry of a later term. This member has not voted in that term.
   const hardState =
     term > state.leaderTerm ? { term, vote: null, commit: index } : { term: state.leaderTerm, vote: state.leader, commit: index }
   const snapshot = { index, term, fileName }
-  const wal = new WalWriter(optionsOf(args, identity), { ...emptyTail, sequence })
+  const wal = new WalWriter(walOptionsOf(config, identity), { ...emptyTail, sequence })
   const { bytes } = wal.encode({ snapshot, hardState })
-  room.bytes -= bytes.length
+  reserve.spend(bytes.length)
   ctx.save(bytes, sequence)
   const released = yield* ask(ctx.port(disk), diskTimeoutMs, 'release', { before: sequence })
   if (!released.ok) return `the damaged log cannot be removed: ${released.error.detail}`
   ctx.log('rejoined', { index, term: hardState.term, revision: mvcc.revision })
-  return newReplica({
-    clusterId: args.clusterId,
-    config: raftConfigOf(ctx, args),
+  return createRecoveredState(ctx, config, {
     recovered: { hardState, entries: [], snapshot: { index, term, membership: header.membership } },
-    snapshot,
     mvcc,
     wal,
     segments: [{ sequence, firstIndex: index + 1 }],
-    life: lifeOf(ctx),
-    room
+    reserve
   })
 }
 
-/** The leader's snapshot, once it is written. */
-function* fetchOnceWritten(
+/** Downloads the leader's snapshot, and retries while the leader is still writing it. */
+function* downloadWhenWritten(
   ctx: MemberContext,
-  leader: MemberContext['self'],
+  leader: MemberRef,
   index: number,
   clusterId: string
-): Flow<ReceivedSnapshot | ReceivingFailure> {
-  for (let tries = 1; ; tries++) {
-    const received = yield* fetchSnapshot(ctx, leader, index, clusterId)
-    if (!('failure' in received) || !received.isMissing || tries >= snapshotTriesMax) return received
+): Flow<DownloadedSnapshot | DownloadFailure> {
+  for (let attempt = 1; ; attempt++) {
+    const received = yield* downloadSnapshot(ctx, leader, index, clusterId)
+    if (!('failure' in received) || !received.isMissing || attempt >= downloadAttemptsMax) return received
     yield* sleep('real', retryMs)
   }
 }
 
-interface Beginning extends ReceivedSnapshot {
+interface LeaderSnapshot extends DownloadedSnapshot {
   readonly leader: string
   readonly leaderTerm: number
 }
 
-/** A text says why it cannot begin. */
-function* askLeader(
+/** Asks all known peers in turn until the leader provides its snapshot. Returns a reason if this member was removed. */
+function* fetchFromLeader(
   ctx: MemberContext,
   founders: readonly string[],
-  heard: ReadonlySet<string>,
+  contacts: ReadonlySet<string>,
   clusterId: string
-): Flow<Beginning | string> {
+): Flow<LeaderSnapshot | string> {
   for (let round = 1; ; round++) {
     let last = ''
-    const asked = new Set([...heard, ...founders])
-    for (const leader of asked) {
-      const other = leader as typeof ctx.self
-      const answer = yield* ask(other, answerTimeoutMs, 'rejoin')
-      if (answer.ok) {
-        if ('askInstead' in answer.value) {
-          asked.add(answer.value.askInstead)
+    const peers = new Set([...contacts, ...founders])
+    for (const leader of peers) {
+      const peer = leader as MemberRef
+      const reply = yield* ask(peer, requestTimeoutMs, 'rejoin')
+      if (reply.ok) {
+        if ('askInstead' in reply.value) {
+          peers.add(reply.value.askInstead)
           continue
         }
-        const received = yield* fetchOnceWritten(ctx, other, answer.value.index, clusterId)
-        if (!('failure' in received)) return { ...received, leader, leaderTerm: answer.value.leaderTerm }
-        ctx.log('state not received', { from: other, ...received })
-        if (received.failure === 'damaged') ctx.tell(other, 'snapshotDamaged', { index: received.index })
-        if (received.failure === 'not written') yield* sleep('real', fullRetryMs)
-      } else if (answer.error.code === 'member not found') return removedReason
-      else last = `${other}: ${answer.error.detail}`
+        const received = yield* downloadWhenWritten(ctx, peer, reply.value.index, clusterId)
+        if (!('failure' in received)) return { ...received, leader, leaderTerm: reply.value.leaderTerm }
+        ctx.log('state not received', { from: peer, ...received })
+        if (received.failure === 'damaged') ctx.tell(peer, 'snapshotDamaged', { index: received.index })
+        if (received.failure === 'not written') yield* sleep('real', fullDiskRetryMs)
+      } else if (reply.error.code === 'member not found') return removedReason
+      else last = `${peer}: ${reply.error.detail}`
     }
-    if (round % notesEvery === 1) ctx.log('waits to rejoin', { rounds: round, last, needs: 'a majority of the voters beside this one' })
+    if (round % logEveryRounds === 1) ctx.log('waits to rejoin', { rounds: round, last, needs: 'a majority of the voters beside this one' })
     yield* sleep('real', retryMs)
   }
 }

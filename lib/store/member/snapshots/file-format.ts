@@ -1,23 +1,27 @@
-// Snapshot file: all of the store's state as bytes: what a member keeps beside its log, what is sent to one that is far
-// behind, and what a backup is. It says of itself which cluster and which entry of the log it is of.
+// The format of a snapshot file, which holds the store's whole state. Members store it beside their log and send it to
+// peers that are far behind. A backup is such a file too.
 //
-// Guarantee: the reader gives the state that was written, or says what is wrong: bytes changed, left out, exchanged or taken
-// from another file, an early end, a newer format. It decides nothing about whether the state is wanted here: who reads
-// compares the header.
-// file      preamble of 16 bytes, the same in every version: 8 bytes magic, u32 format version, u32 CRC-32C of the 12 bytes before;
-//           then chunks: u32 length of the body, u32 CRC-32C of the body, body: u8 kind, then
-//   header  index, term, cluster id, and lists of members: voters, learners, removed, returning; from version 2 on, of a joint membership:
-//           outgoing, learners next
-//   state   the chunks of lib/store/mvcc; from version 3 on, with packed values
-//   end     number of chunks before it, CRC-32C of their frames (length and checksum) in order, zeros up to a multiple of 512 bytes:
-//           as a database of etcd, whose client wants to tell a file from the SHA-256 that follows it.
-// Integers in frames are little-endian; numbers and texts in bodies are those of lib/store/mvcc.
+// The reader returns the state that was written, or an error. It detects changed, missing or reordered bytes, chunks
+// from another file, an early end, and a newer format. The caller must check that the header names the expected cluster
+// and log entry.
+//
+// A file starts with a preamble of 16 bytes, which has the same layout in every version: 8 magic bytes, the u32 format
+// version, and the u32 CRC-32C of those 12 bytes. Chunks follow. Each has a frame (the u32 length and the u32 CRC-32C
+// of its body) and a body that starts with a u8 kind:
+//
+//   header  The index, the term, the cluster ID, and the lists of voters, learners, removed and returning members.
+//           Version 2 adds the outgoing voters and the next learners of a joint membership.
+//   state   The chunks of lib/store/mvcc. From version 3 on, their values may be packed.
+//   end     The number of earlier chunks, the CRC-32C of their frames, and zeros up to a multiple of 512 bytes.
+//           etcd's client relies on that size to tell a database file from the SHA-256 that follows it.
+//
+// Integers in frames are little-endian. Numbers and strings in bodies use the encoding of lib/store/mvcc.
 
 import { assert, concatBytes, crc32c, utf8Text } from '../../../runtime/std/index.js'
 import { ByteReader, ByteWriter, type Mvcc, Restoration, snapshot } from '../../mvcc/index.js'
 import type { Membership } from '../../raft/index.js'
 
-/** `index` and `term`: of the last entry of the log that is in the state. */
+/** `index` and `term` identify the last log entry that the state contains. */
 export interface SnapshotHeader {
   readonly clusterId: string
   readonly index: number
@@ -25,9 +29,9 @@ export interface SnapshotHeader {
   readonly membership: Membership
 }
 
-/** `newer`: of a program that came later; the file may well be good. `damaged`: no program can read it. */
-export interface SnapshotFault {
-  readonly fault: 'damaged' | 'newer'
+/** A `newer` file was written by a later release and may be intact. A `damaged` file cannot be read by any release. */
+export interface SnapshotError {
+  readonly problem: 'damaged' | 'newer'
   readonly reason: string
 }
 
@@ -42,23 +46,23 @@ const magic = [0x6b, 0x61, 0x62, 0x75, 0x6b, 0x69, 0x53, 0x4e] as const // kabuk
 const preambleBytes = 16
 const frameBytes = 8
 const paddedTo = 512
-/** A value is far smaller; a length over this is no length. */
+/** Real chunks are far smaller than this, so a greater length means that the file is damaged. */
 const chunkBytesMax = 256 << 20
 const kind = { header: 200, end: 201 } as const
 
 const encoder = new TextEncoder()
 
-/** In pieces of about a MiB, of the state as it is at the call. Taking them may be spread over many turns. */
-export function snapshotFile(header: SnapshotHeader, mvcc: Mvcc): Generator<Uint8Array, void, undefined> {
-  return piecesOf(header, snapshot(mvcc))
+/** Encodes the state as of this call, in pieces of about 1 MiB. The caller may consume them over many turns. */
+export function encodeSnapshot(header: SnapshotHeader, mvcc: Mvcc): Generator<Uint8Array, void, undefined> {
+  return encodePieces(header, snapshot(mvcc))
 }
 
-function* piecesOf(header: SnapshotHeader, state: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
-  const first = headerChunk(header)
+function* encodePieces(header: SnapshotHeader, state: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
+  const first = encodeHeader(header)
   let length = preambleBytes + first.length
   let chunks = 1
   let frames = crc32c(first, 0, frameBytes)
-  yield preamble()
+  yield encodePreamble()
   yield first
   for (const chunk of state) {
     assert(chunk.length <= chunkBytesMax, 'a chunk of a snapshot is bounded', { bytes: chunk.length })
@@ -67,10 +71,10 @@ function* piecesOf(header: SnapshotHeader, state: Iterable<Uint8Array>): Generat
     chunks++
     yield chunk
   }
-  yield endChunk(length, chunks, frames)
+  yield encodeEnd(length, chunks, frames)
 }
 
-function preamble(): Uint8Array {
+function encodePreamble(): Uint8Array {
   const bytes = new Uint8Array(preambleBytes)
   const view = new DataView(bytes.buffer)
   bytes.set(magic)
@@ -79,7 +83,7 @@ function preamble(): Uint8Array {
   return bytes
 }
 
-function headerChunk({ clusterId, index, term, membership }: SnapshotHeader): Uint8Array {
+function encodeHeader({ clusterId, index, term, membership }: SnapshotHeader): Uint8Array {
   const writer = new ByteWriter()
   writer.byte(kind.header)
   writer.number(index)
@@ -90,19 +94,19 @@ function headerChunk({ clusterId, index, term, membership }: SnapshotHeader): Ui
     writer.number(members.length)
     for (const member of members) writer.value(encoder.encode(member))
   }
-  return framed(writer.view())
+  return addFrame(writer.view())
 }
 
-function endChunk(lengthBefore: number, chunks: number, frames: number): Uint8Array {
+function encodeEnd(lengthBefore: number, chunks: number, frames: number): Uint8Array {
   const writer = new ByteWriter()
   writer.byte(kind.end)
   writer.number(chunks)
   writer.number(frames)
   while ((lengthBefore + frameBytes + writer.length) % paddedTo !== 0) writer.byte(0)
-  return framed(writer.view())
+  return addFrame(writer.view())
 }
 
-function framed(body: Uint8Array): Uint8Array {
+function addFrame(body: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(frameBytes + body.length)
   bytes.set(body, frameBytes)
   const view = new DataView(bytes.buffer)
@@ -111,61 +115,61 @@ function framed(body: Uint8Array): Uint8Array {
   return bytes
 }
 
-/** Reads a file that comes in parts, cut anywhere. After a fault it takes no more. */
+/** Decodes a file that arrives in pieces of any size. After an error, it ignores further input. */
 export class SnapshotReader {
-  /** Known once the beginning of the file was read. */
+  /** The header is set as soon as the start of the file has been read. */
   header: SnapshotHeader | undefined
   readonly #restoration = new Restoration()
-  #rest: Uint8Array[] = [] // Parts, or what is left of one, that are not a whole chunk yet.
-  #restBytes = 0
-  #neededBytes = preambleBytes // Buffered bytes needed before reading can go on.
-  #offset = 0 // The file offset of the buffered rest.
+  #buffered: Uint8Array[] = [] // The input that does not form a whole chunk yet.
+  #bufferedBytes = 0
+  #neededBytes = preambleBytes // Decoding continues once this many bytes are buffered.
+  #offset = 0 // The file offset of the first buffered byte.
   #version = snapshotFormatVersion
   #chunks = 0
   #frames = 0
   #ended = false
-  #fault: SnapshotFault | undefined
+  #error: SnapshotError | undefined
 
-  /** Gives what is wrong, as soon as it is known. */
-  add(part: Uint8Array): SnapshotFault | undefined {
-    if (this.#fault !== undefined) return this.#fault
-    this.#rest.push(part)
-    this.#restBytes += part.length
-    if (this.#restBytes < this.#neededBytes) return undefined
-    const bytes = concatBytes(this.#rest)
+  /** Adds the next piece of the file. Returns an error as soon as one is detected. */
+  add(piece: Uint8Array): SnapshotError | undefined {
+    if (this.#error !== undefined) return this.#error
+    this.#buffered.push(piece)
+    this.#bufferedBytes += piece.length
+    if (this.#bufferedBytes < this.#neededBytes) return undefined
+    const bytes = concatBytes(this.#buffered)
     try {
       const read = this.#read(bytes)
-      this.#rest = [bytes.slice(read)] // A copy: what was read need not be kept alive.
-      this.#restBytes = bytes.length - read
+      this.#buffered = [bytes.slice(read)] // Copying lets the decoded bytes be garbage collected.
+      this.#bufferedBytes = bytes.length - read
       this.#offset += read
     } catch (error) {
-      this.#damaged(error instanceof Error ? error.message : String(error))
+      this.#markDamaged(error instanceof Error ? error.message : String(error))
     }
-    return this.#fault
+    return this.#error
   }
 
-  /** To be called once all parts are in. */
-  finish(): SnapshotContent | SnapshotFault {
-    if (this.#fault !== undefined) return this.#fault
-    if (!this.#ended || this.header === undefined) return this.#damaged('the file ends too early')
+  /** Returns the decoded snapshot. Call this after the last piece was added. */
+  finish(): SnapshotContent | SnapshotError {
+    if (this.#error !== undefined) return this.#error
+    if (!this.#ended || this.header === undefined) return this.#markDamaged('the file ends too early')
     try {
       return { header: this.header, mvcc: this.#restoration.finish() }
     } catch (error) {
-      return this.#damaged(error instanceof Error ? error.message : String(error))
+      return this.#markDamaged(error instanceof Error ? error.message : String(error))
     }
   }
 
-  /** Gives how many of the bytes were read. */
+  /** Decodes all complete chunks, and returns the number of bytes that they took. */
   #read(bytes: Uint8Array): number {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     let at = 0
     this.#neededBytes = frameBytes
     if (this.#offset === 0) {
-      this.#fault = faultOfPreamble(view, bytes)
+      this.#error = checkPreamble(view, bytes)
       this.#version = view.getUint32(8, true)
       at = preambleBytes
     }
-    while (this.#fault === undefined && at + frameBytes <= bytes.length) {
+    while (this.#error === undefined && at + frameBytes <= bytes.length) {
       const start = at + frameBytes
       const end = start + view.getUint32(at, true)
       assert(!this.#ended && end > start && end - start <= chunkBytesMax, 'a chunk of a snapshot has a possible length', {
@@ -174,7 +178,7 @@ export class SnapshotReader {
       this.#neededBytes = end - at
       if (end > bytes.length) break
       assert(crc32c(bytes, start, end) === view.getUint32(at + 4, true), 'a chunk of a snapshot is whole', { offset: this.#offset + at })
-      this.#chunk(bytes, start, end)
+      this.#decodeChunk(bytes, start, end)
       this.#frames = crc32c(bytes, at, start, this.#frames)
       this.#chunks++
       this.#neededBytes = frameBytes
@@ -184,37 +188,37 @@ export class SnapshotReader {
     return at
   }
 
-  #chunk(bytes: Uint8Array, start: number, end: number): void {
-    const what = bytes[start]
+  #decodeChunk(bytes: Uint8Array, start: number, end: number): void {
+    const chunkKind = bytes[start]
     if (this.header === undefined) {
-      assert(what === kind.header, 'a snapshot begins with its header')
+      assert(chunkKind === kind.header, 'a snapshot begins with its header')
       this.header = readHeader(new ByteReader(bytes, [], start + 1, end), this.#version)
-    } else if (what === kind.end) {
+    } else if (chunkKind === kind.end) {
       const reader = new ByteReader(bytes, [], start + 1, end)
       assert(reader.number() === this.#chunks && reader.number() === this.#frames, 'a snapshot has all its chunks, in their order')
       this.#ended = true
     } else this.#restoration.add(bytes, start, end)
   }
 
-  #damaged(reason: string): SnapshotFault {
-    this.#fault = { fault: 'damaged', reason }
-    return this.#fault
+  #markDamaged(reason: string): SnapshotError {
+    this.#error = { problem: 'damaged', reason }
+    return this.#error
   }
 }
 
-export const isSnapshotFault = (outcome: SnapshotContent | SnapshotFault): outcome is SnapshotFault => 'fault' in outcome
+export const isSnapshotError = (outcome: SnapshotContent | SnapshotError): outcome is SnapshotError => 'problem' in outcome
 
-function faultOfPreamble(view: DataView, bytes: Uint8Array): SnapshotFault | undefined {
-  if (!magic.every((byte, at) => bytes[at] === byte)) return { fault: 'damaged', reason: 'not a snapshot of a store' }
-  if (view.getUint32(12, true) !== crc32c(bytes, 0, 12)) return { fault: 'damaged', reason: 'the preamble has a bad checksum' }
+function checkPreamble(view: DataView, bytes: Uint8Array): SnapshotError | undefined {
+  if (!magic.every((byte, at) => bytes[at] === byte)) return { problem: 'damaged', reason: 'not a snapshot of a store' }
+  if (view.getUint32(12, true) !== crc32c(bytes, 0, 12)) return { problem: 'damaged', reason: 'the preamble has a bad checksum' }
   const version = view.getUint32(8, true)
   if (version <= snapshotFormatVersion) return undefined
-  return { fault: 'newer', reason: newerReason('the snapshot', version, snapshotFormatVersion) }
+  return { problem: 'newer', reason: formatNewerVersionError('the snapshot', version, snapshotFormatVersion) }
 }
 
-/** What to say of a file of a later program. */
-export const newerReason = (what: string, version: number, known: number): string =>
-  `${what} has format version ${version}, this program reads versions up to ${known}: use the kabuki that wrote it, or a later one`
+/** Formats the error message for a file that a later release wrote. */
+export const formatNewerVersionError = (subject: string, version: number, supported: number): string =>
+  `${subject} has format version ${version}, this program reads versions up to ${supported}: use the kabuki that wrote it, or a later one`
 
 function readHeader(reader: ByteReader, version: number): SnapshotHeader {
   const index = reader.number()
@@ -234,8 +238,8 @@ function readHeader(reader: ByteReader, version: number): SnapshotHeader {
   return { clusterId, index, term, membership }
 }
 
-/** A file that is in memory whole. */
-export function readSnapshot(bytes: Uint8Array): SnapshotContent | SnapshotFault {
+/** Decodes a file that is completely in memory. */
+export function readSnapshot(bytes: Uint8Array): SnapshotContent | SnapshotError {
   const reader = new SnapshotReader()
   return reader.add(bytes) ?? reader.finish()
 }

@@ -1,19 +1,32 @@
-// File parts: a file written to the disk of this member, or read from it, part by part, so that no turn takes long.
+// Names, writes, reads and deletes the snapshot files on a member's disk. Files are transferred in chunks, so that no
+// turn takes long.
 
 import { disk } from '../../../io/disk/index.js'
-import { ask, type Context, type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
+import { ask, type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { concatBytes } from '../../../runtime/std/index.js'
-import type { StoreMemberProtocol } from '../protocol.js'
-import { type SnapshotContent, type SnapshotFault, SnapshotReader } from './file-format.js'
+import { diskTimeoutMs } from '../config.js'
+import type { MemberContext } from '../context.js'
+import { type SnapshotContent, type SnapshotError, SnapshotReader } from './file-format.js'
 
-export const fileTimeoutMs = 60_000 // Per request to the disk.
-export const partBytesMax = 1 << 20
-export const noSuchFile: SnapshotFault = { fault: 'damaged', reason: 'there is no such file' }
+export const fileChunkBytes = 1 << 20
+const noSuchFile: SnapshotError = { problem: 'damaged', reason: 'there is no such file' }
 
-type MemberContext = Context<StoreMemberProtocol, any>
+const namePattern = /^snapshot-(\d{16})$/
 
-/** A file that is seen once all of it is durable; a failure leaves nothing. */
-export class FileWriting {
+export const snapshotFileName = (index: number): string => `snapshot-${String(index).padStart(16, '0')}`
+
+/** Returns the log index in a snapshot's file name, or Infinity for any other file. */
+export const snapshotIndexOf = (name: string): number => Number(namePattern.exec(name)?.[1] ?? Number.POSITIVE_INFINITY)
+
+export function* removeSnapshotsBefore(ctx: MemberContext, files: readonly { readonly name: string }[], index: number): Flow<void> {
+  for (const { name } of files) if (snapshotIndexOf(name) < index) yield* ask(ctx.port(disk), diskTimeoutMs, 'removeFile', { name })
+}
+
+/**
+ * Writes a file that only becomes visible once all of it is durable. A failed write leaves nothing behind. The methods
+ * return the failure, or undefined if they succeed.
+ */
+export class AtomicFileWriter {
   readonly #ctx: MemberContext
   readonly #name: string
   #offset = 0
@@ -23,81 +36,88 @@ export class FileWriting {
     this.#name = name
   }
 
-  /** Each gives why it failed. */
-  *begin(): Flow<Failure | undefined> {
-    return failureOf(yield* ask(this.#ctx.port(disk), fileTimeoutMs, 'beginFile', { name: this.#name }))
+  *open(): Flow<Failure | undefined> {
+    return failureOf(yield* ask(this.#ctx.port(disk), diskTimeoutMs, 'beginFile', { name: this.#name }))
   }
 
   *append(bytes: Uint8Array): Flow<Failure | undefined> {
-    const part = { name: this.#name, offset: this.#offset, bytes }
+    const chunk = { name: this.#name, offset: this.#offset, bytes }
     this.#offset += bytes.length
-    const failure = failureOf(yield* ask(this.#ctx.port(disk), fileTimeoutMs, 'appendFile', part))
+    const failure = failureOf(yield* ask(this.#ctx.port(disk), diskTimeoutMs, 'appendFile', chunk))
     if (failure !== undefined) yield* this.abandon()
     return failure
   }
 
   *commit(): Flow<Failure | undefined> {
     const file = { name: this.#name, length: this.#offset }
-    return failureOf(yield* ask(this.#ctx.port(disk), fileTimeoutMs, 'commitFile', file))
+    return failureOf(yield* ask(this.#ctx.port(disk), diskTimeoutMs, 'commitFile', file))
   }
 
   *abandon(): Flow<void> {
-    yield* ask(this.#ctx.port(disk), fileTimeoutMs, 'abandonFile', { name: this.#name })
+    yield* ask(this.#ctx.port(disk), diskTimeoutMs, 'abandonFile', { name: this.#name })
   }
 }
 
-/** Gives why it failed. A disk may answer within the turn: others have theirs between two parts all the same, since a silent leader is deposed. */
-export function* writeInParts(ctx: MemberContext, name: string, pieces: Iterable<Uint8Array>): Flow<Failure | undefined> {
-  const file = new FileWriting(ctx, name)
-  const begun = yield* file.begin()
-  if (begun !== undefined) return begun
-  let parts = 0
-  for (const part of partsOf(pieces)) {
-    if (parts++ > 0) yield* sleep('real', 0)
-    const failure = yield* file.append(part)
+/**
+ * Writes a whole file, and returns the failure if there is one. It yields between chunks even if the disk replies at
+ * once, because a leader that is silent for tenths of a second is deposed.
+ */
+export function* writeInChunks(ctx: MemberContext, name: string, pieces: Iterable<Uint8Array>): Flow<Failure | undefined> {
+  const file = new AtomicFileWriter(ctx, name)
+  const openFailure = yield* file.open()
+  if (openFailure !== undefined) return openFailure
+  let chunkCount = 0
+  for (const chunk of toChunks(pieces)) {
+    if (chunkCount++ > 0) yield* sleep('real', 0)
+    const failure = yield* file.append(chunk)
     if (failure !== undefined) return failure
   }
   return yield* file.commit()
 }
 
-/** A snapshot of this member's own disk. `onPart` gets the bytes read so far, after each part but the last. */
-export function* readInParts(
+/**
+ * Reads a snapshot from this member's disk. `onProgress` gets the number of bytes read, after each chunk but the last.
+ */
+export function* loadSnapshot(
   ctx: MemberContext,
   name: string,
-  onPart?: (bytes: number) => void
-): Flow<Outcome<SnapshotContent | SnapshotFault>> {
+  onProgress?: (bytes: number) => void
+): Flow<Outcome<SnapshotContent | SnapshotError>> {
   const reader = new SnapshotReader()
   for (let offset = 0; ; ) {
-    const read = yield* ask(ctx.port(disk), fileTimeoutMs, 'readPart', { name, offset, length: partBytesMax })
+    const read = yield* ask(ctx.port(disk), diskTimeoutMs, 'readPart', { name, offset, length: fileChunkBytes })
     if (!read.ok) return read
     if (read.value === null) return { ok: true, value: noSuchFile }
     const { bytes, fileBytes } = read.value
-    const fault = reader.add(bytes)
-    if (fault !== undefined) return { ok: true, value: fault }
+    const error = reader.add(bytes)
+    if (error !== undefined) return { ok: true, value: error }
     offset += bytes.length
     if (offset >= fileBytes || bytes.length === 0) return { ok: true, value: reader.finish() }
-    onPart?.(offset)
+    onProgress?.(offset)
   }
 }
 
-/** The same bytes in pieces of about `partBytesMax`. Large ones are passed on as they are: a copy of each would be garbage by the megabyte. */
-function* partsOf(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
-  let kept: Uint8Array[] = []
-  let keptBytes = 0
+/**
+ * Regroups the pieces into chunks of about `fileChunkBytes`. Large pieces are not copied, which would create megabytes
+ * of garbage.
+ */
+function* toChunks(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
+  let buffered: Uint8Array[] = []
+  let bufferedBytes = 0
   for (const piece of pieces) {
-    const isLarge = piece.length >= partBytesMax / 2
-    if (keptBytes > 0 && (isLarge || keptBytes + piece.length > partBytesMax)) {
-      yield concatBytes(kept)
-      kept = []
-      keptBytes = 0
+    const isLarge = piece.length >= fileChunkBytes / 2
+    if (bufferedBytes > 0 && (isLarge || bufferedBytes + piece.length > fileChunkBytes)) {
+      yield concatBytes(buffered)
+      buffered = []
+      bufferedBytes = 0
     }
-    if (isLarge) for (let at = 0; at < piece.length; at += 2 * partBytesMax) yield piece.subarray(at, at + 2 * partBytesMax)
+    if (isLarge) for (let at = 0; at < piece.length; at += 2 * fileChunkBytes) yield piece.subarray(at, at + 2 * fileChunkBytes)
     else {
-      kept.push(piece)
-      keptBytes += piece.length
+      buffered.push(piece)
+      bufferedBytes += piece.length
     }
   }
-  if (keptBytes > 0) yield concatBytes(kept)
+  if (bufferedBytes > 0) yield concatBytes(buffered)
 }
 
 const failureOf = (outcome: Outcome<unknown>): Failure | undefined => (outcome.ok ? undefined : outcome.error)

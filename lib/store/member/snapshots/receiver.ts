@@ -1,131 +1,95 @@
-// Snapshot receiving: a leader's snapshot, taken part by part into a file and, on the way, into a new state.
+// Handles a leader's offer of a snapshot (InstallSnapshot in Raft §7). The offer has no data, so the follower downloads
+// the file.
 //
-// Guarantee: Raft hears of a snapshot once its file is durable and every checksum in it was right: its mark in the log may then
-// name the file. A part that is lost is asked for again; a file that is gone, or damaged, is given up and told to who has it.
+// Raft only sees the offer after the file is durable and its checksums are verified, so the log never names a bad file.
+// If the download fails, the leader is notified.
 
-import { ask, type Context, type Flow, sleep } from '../../../runtime/actor/index.js'
-import type { Message } from '../../raft/index.js'
-import { raftNow } from '../consensus/ticker.js'
-import type { Replica } from '../member.js'
-import type { StoreMemberProtocol } from '../protocol.js'
-import { isSnapshotFault, type SnapshotContent, SnapshotReader } from './file-format.js'
-import { FileWriting } from './file-io.js'
-import type { SnapshotPart } from './sender.js'
-import { snapshotFileName } from './snapshotter.js'
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import type { Mvcc } from '../../mvcc/index.js'
+import type { Message, Raft } from '../../raft/index.js'
+import type { MemberConfig } from '../config.js'
+import type { Ticker } from '../consensus/ticker.js'
+import type { MemberContext, MemberRef, ReadonlyContext } from '../context.js'
+import type { StateMachineView } from '../state-machine.js'
+import { type DownloadFailure, downloadSnapshot } from './download.js'
+import type { SnapshotContent } from './file-format.js'
 
-export interface ReceivedSnapshot extends SnapshotContent {
-  readonly fileName: string
+type SnapshotOffer = Extract<Message, { type: 'snapshot' }>
+
+interface Dependencies {
+  readonly config: MemberConfig
+  readonly raft: Pick<Raft, 'step'>
+  readonly stateMachine: StateMachineView
+  readonly ticker: Pick<Ticker, 'catchUp'>
 }
-export interface ReceivingFailure {
-  readonly failure: 'unreachable' | 'not written' | 'damaged'
-  readonly index: number // The snapshot's log index.
-  readonly detail: string
-  /** Who was asked has none of that index or later. */
-  readonly isMissing?: boolean
-}
-type MemberContext = Context<StoreMemberProtocol, any>
-type Peer = MemberContext['self']
-type InstallSnapshot = Extract<Message, { type: 'snapshot' }>
 
-const partTimeoutMs = 2_000
-const partRetryMs = 100
-const triesMax = 5 // Per part.
-const retryMs = 1000 // After a file could not be written.
+const writeRetryMs = 1000
 
-/** The newest snapshot of that member, at that index or later. */
-export function* fetchSnapshot(
-  ctx: MemberContext,
-  from: Peer,
-  atLeast: number,
-  clusterId: string
-): Flow<ReceivedSnapshot | ReceivingFailure> {
-  const first = yield* fetchPart(from, atLeast, 0)
-  if ('failure' in first) return first
-  const { index, fileBytes } = first
-  const failed = (failure: ReceivingFailure['failure'], detail: string): ReceivingFailure => ({ failure, index, detail })
-  const reader = new SnapshotReader()
-  const fileName = snapshotFileName(index)
-  const file = new FileWriting(ctx, fileName)
-  const begun = yield* file.begin()
-  if (begun !== undefined) return failed('not written', begun.detail)
-  let part = first
-  for (let offset = 0; ; ) {
-    const fault = part.fileBytes === fileBytes ? reader.add(part.bytes) : ({ reason: 'the file has changed its length' } as const)
-    if (fault !== undefined) {
-      yield* file.abandon()
-      return failed('damaged', fault.reason)
+export class SnapshotReceiver {
+  readonly #deps: Dependencies
+  /** The newest offer. This is only set while a download is running. */
+  #latestOffer: SnapshotOffer | undefined
+  /** A downloaded snapshot, which Raft may install at the end of the current batch. */
+  #received: SnapshotContent | undefined
+
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+  }
+
+  /**
+   * Only one download runs at a time. It also serves the offers that arrive meanwhile, from the same leader or a new
+   * one.
+   */
+  *receive(ctx: MemberContext, offer: SnapshotOffer): Flow<void> {
+    const { config, stateMachine } = this.#deps
+    if (offer.snapshot.meta.index <= stateMachine.appliedIndex) return this.#deliver(ctx, offer)
+    if (this.#latestOffer !== undefined) {
+      if (offer.term >= this.#latestOffer.term) this.#latestOffer = offer
+      return
     }
-    const wrong = yield* file.append(part.bytes)
-    if (wrong !== undefined) return failed('not written', wrong.detail)
-    offset += part.bytes.length
-    if (offset >= fileBytes || part.bytes.length === 0) break
-    const next = yield* fetchPart(from, index, offset)
-    if ('failure' in next) {
-      yield* file.abandon()
-      return next
+    this.#latestOffer = offer
+    const download = yield* downloadSnapshot(ctx, offer.from as MemberRef, offer.snapshot.meta.index, config.clusterId)
+    if ('failure' in download) yield* reportFailure(ctx, offer.from as MemberRef, download)
+    const latest = this.#latestOffer
+    this.#latestOffer = undefined
+    if (!('failure' in download)) this.#accept(ctx, download, latest)
+    else if (latest !== offer) ctx.tell(latest.from as MemberRef, 'snapshotFailed')
+  }
+
+  /** Returns the state of the downloaded snapshot that Raft has decided to install. */
+  receivedState(index: number): Mvcc {
+    if (this.#received?.header.index !== index) throw new Error('a snapshot is installed that was not received')
+    return this.#received.mvcc
+  }
+
+  /** Call this after the Raft loop, which has either installed the downloaded snapshot or does not need it. */
+  discardReceived(): void {
+    this.#received = undefined
+  }
+
+  #accept(ctx: MemberContext, content: SnapshotContent, offer: SnapshotOffer): void {
+    const { appliedIndex } = this.#deps.stateMachine
+    const { index, term, membership } = content.header
+    if (index <= appliedIndex) {
+      // The log caught up during the download. If the latest offer is still ahead, it names a snapshot that we do not
+      // have.
+      if (offer.snapshot.meta.index <= appliedIndex) return this.#deliver(ctx, offer)
+      return ctx.tell(offer.from as MemberRef, 'snapshotFailed')
     }
-    part = next
+    // Committed state is the same in every term, so a snapshot from an earlier leader also serves the latest offer.
+    this.#received = content
+    this.#deliver(ctx, { ...offer, snapshot: { meta: { index, term, membership } } })
   }
-  const content = reader.finish()
-  const misfit = isSnapshotFault(content) ? content.reason : misfitOf(content, index, clusterId)
-  if (misfit !== undefined || isSnapshotFault(content)) {
-    yield* file.abandon()
-    return failed('damaged', misfit ?? '')
-  }
-  const wrong = yield* file.commit()
-  return wrong === undefined ? { ...content, fileName } : failed('not written', wrong.detail)
-}
 
-function misfitOf({ header }: SnapshotContent, index: number, clusterId: string): string | undefined {
-  if (header.clusterId !== clusterId) return `the file is of cluster ${header.clusterId}`
-  return header.index === index ? undefined : `the file is of entry ${header.index}`
-}
-
-function* fetchPart(from: Peer, index: number, offset: number): Flow<SnapshotPart | ReceivingFailure> {
-  for (let tries = 1; ; tries++) {
-    const part = yield* ask(from, partTimeoutMs, 'snapshotPart', { index, offset })
-    if (part.ok) return part.value
-    const { code, detail } = part.error
-    const isMissing = code === 'no snapshot'
-    if (isMissing || tries >= triesMax) return { failure: 'unreachable', index, detail: `${code}: ${detail}`, isMissing }
-    yield* sleep('real', partRetryMs)
+  #deliver(ctx: ReadonlyContext, offer: SnapshotOffer): void {
+    this.#deps.ticker.catchUp(ctx.nowMs)
+    this.#deps.raft.step(offer)
   }
 }
 
-/** One at a time: a leader that asks again, since it takes long, or a new one, is served by what is under way. */
-export function* receiveSnapshot(ctx: MemberContext, replica: Replica, message: Message): Flow<void> {
-  if (message.type !== 'snapshot') return
-  if (message.snapshot.meta.index <= replica.applied.index) return raftNow(ctx, replica).step(message)
-  const under = replica.receiving
-  if (under !== undefined) {
-    if (message.term >= under.message.term) under.message = message
-    return
-  }
-  const receiving: NonNullable<Replica['receiving']> = { message }
-  replica.receiving = receiving
-  const received = yield* fetchSnapshot(ctx, message.from as Peer, message.snapshot.meta.index, replica.clusterId)
-  if ('failure' in received) {
-    ctx.log('snapshot not received', { from: message.from, ...received })
-    yield* tellFailure(ctx, message, received)
-    replica.receiving = undefined
-    if (receiving.message !== message) ctx.tell(receiving.message.from as Peer, 'snapshotFailed')
-    return
-  }
-  replica.receiving = undefined
-  const latest = receiving.message
-  if (received.header.index <= replica.applied.index) {
-    // The log came meanwhile. What the leader named since is another snapshot, which nobody has here.
-    if (latest.snapshot.meta.index <= replica.applied.index) return raftNow(ctx, replica).step(latest)
-    return ctx.tell(latest.from as Peer, 'snapshotFailed')
-  }
-  const { index, term, membership } = received.header
-  // What is committed is the same in every term: whoever leads now may be told that it has arrived.
-  replica.received = received
-  raftNow(ctx, replica).step({ ...receiving.message, snapshot: { meta: { index, term, membership } } })
-}
-
-function* tellFailure(ctx: MemberContext, { from }: InstallSnapshot, { failure, index }: ReceivingFailure): Flow<void> {
-  if (failure === 'damaged') ctx.tell(from as Peer, 'snapshotDamaged', { index })
-  if (failure === 'not written') yield* sleep('real', retryMs)
-  ctx.tell(from as Peer, 'snapshotFailed')
+function* reportFailure(ctx: MemberContext, leader: MemberRef, download: DownloadFailure): Flow<void> {
+  ctx.log('snapshot not received', { from: leader, ...download })
+  if (download.failure === 'damaged') ctx.tell(leader, 'snapshotDamaged', { index: download.index })
+  if (download.failure === 'not written') yield* sleep('real', writeRetryMs)
+  ctx.tell(leader, 'snapshotFailed')
 }

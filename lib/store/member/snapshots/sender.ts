@@ -1,47 +1,60 @@
-// Snapshot sending: a member's snapshot file, given in parts to whoever asks for one after the other: a follower far behind, a
-// member that rejoins, a backup.
+// Serves snapshot files in chunks to followers that are far behind, to members that rejoin, and to backups.
 //
-// Guarantee: a part is of the file of the index it names, and of no other; a part that was lost may be asked for again. What a
-// transfer costs here is one part at a time in memory, and one old file on the disk for as long as it is asked for.
-// Not guaranteed: that a file is whole until its end was reached: the checksums in it tell.
+// Each chunk names the snapshot that it belongs to, and a lost chunk can be requested again. A download costs one chunk
+// of memory at a time, and may keep one old file on disk. The sender does not verify the file: the client must check
+// its checksums.
 
 import { disk } from '../../../io/disk/index.js'
-import { ask, type Context, type Flow, passOn, type Refusal, refuse } from '../../../runtime/actor/index.js'
-import type { Replica } from '../member.js'
-import type { StoreMemberProtocol } from '../protocol.js'
-import { fileTimeoutMs, partBytesMax } from './file-io.js'
-import { snapshotFileName } from './snapshotter.js'
+import { ask, type Flow, type Later, passOn, type Refusal, refuse } from '../../../runtime/actor/index.js'
+import { diskTimeoutMs } from '../config.js'
+import type { LinearizableReads } from '../consensus/linearizable-reads.js'
+import type { BodyOf, ContextFor, MemberContext, ResponseTo, ResultFor } from '../context.js'
+import type { SnapshotChunk } from '../protocol.js'
+import type { StateMachineView } from '../state-machine.js'
+import { fileChunkBytes, snapshotFileName } from './file-io.js'
+import type { Snapshotter } from './snapshotter.js'
 
-export interface SnapshotPart {
-  readonly index: number // The snapshot's log index.
-  readonly fileBytes: number
-  readonly bytes: Uint8Array
+interface Dependencies {
+  readonly stateMachine: StateMachineView
+  readonly reads: Pick<LinearizableReads, 'confirm'>
+  readonly snapshotter: Pick<Snapshotter, 'latestIndex' | 'takeIfIdle' | 'bringUpToDate' | 'retain'>
 }
 
-/** An old file is kept this long after somebody asked for a part of it. */
-const keptMs = 15_000
-/** Old files kept at a time. Who is slower than so many snapshots begins again with a newer one. */
-const keptMax = 3
+export class SnapshotSender {
+  readonly #deps: Dependencies
 
-export function* sendPart(
-  ctx: Context<StoreMemberProtocol, any>,
-  replica: Replica,
-  { index, offset }: { readonly index: number; readonly offset: number }
-): Flow<SnapshotPart | Refusal> {
-  const newest = replica.applied.snapshotIndex
-  const chosen = offset === 0 && index <= newest ? newest : index
-  if (chosen === 0) return refuse('no snapshot', 'this member has taken none yet')
-  keep(replica, chosen, ctx.nowMs)
-  const read = yield* ask(ctx.port(disk), fileTimeoutMs, 'readPart', { name: snapshotFileName(chosen), offset, length: partBytesMax })
-  if (!read.ok) return passOn(read.error)
-  if (read.value === null) return refuse('no snapshot', `the snapshot at ${chosen} is gone`)
-  return { index: chosen, ...read.value }
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+  }
+
+  sendChunk(ctx: MemberContext, { index, offset }: BodyOf<'snapshotPart'>): Flow<SnapshotChunk | Refusal> {
+    const { stateMachine, snapshotter } = this.#deps
+    // The client may wait for a snapshot that was never written, because this member restarted or its disk was full.
+    if (offset === 0 && index > snapshotter.latestIndex && index <= stateMachine.appliedIndex) snapshotter.takeIfIdle(ctx)
+    return this.#readChunk(ctx, index, offset)
+  }
+
+  /** Responds with the index of a snapshot that contains every write that was acknowledged before the request. */
+  prepareFresh(ctx: ContextFor<'freshSnapshot'>): ResultFor<'freshSnapshot'> {
+    return this.#deps.reads.confirm(ctx, reply => ctx.run(this.#respondWhenWritten(ctx, reply)), 'no leader is known, or it leads no more')
+  }
+
+  *#respondWhenWritten(ctx: MemberContext, reply: Later<ResponseTo<'freshSnapshot'>>): Flow<void> {
+    const { stateMachine, snapshotter } = this.#deps
+    const { appliedIndex } = stateMachine
+    yield* snapshotter.bringUpToDate(ctx)
+    const index = snapshotter.latestIndex
+    ctx.answer(reply, index >= appliedIndex ? { index } : refuse('no snapshot', 'the snapshot could not be written'))
+  }
+
+  *#readChunk(ctx: MemberContext, requestedIndex: number, offset: number): Flow<SnapshotChunk | Refusal> {
+    const { snapshotter } = this.#deps
+    const index = offset === 0 ? Math.max(requestedIndex, snapshotter.latestIndex) : requestedIndex
+    if (index === 0) return refuse('no snapshot', 'this member has taken none yet')
+    snapshotter.retain(index, ctx.nowMs)
+    const read = yield* ask(ctx.port(disk), diskTimeoutMs, 'readPart', { name: snapshotFileName(index), offset, length: fileChunkBytes })
+    if (!read.ok) return passOn(read.error)
+    if (read.value === null) return refuse('no snapshot', `the snapshot at ${index} is gone`)
+    return { index, ...read.value }
+  }
 }
-
-function keep({ sending }: Replica, index: number, nowMs: number): void {
-  sending.delete(index)
-  sending.set(index, nowMs) // The last is the one asked for last.
-  for (const oldest of sending.keys()) if (sending.size > keptMax) sending.delete(oldest)
-}
-
-export const isBeingSent = ({ sending }: Replica, index: number, nowMs: number): boolean => nowMs - (sending.get(index) ?? -keptMs) < keptMs

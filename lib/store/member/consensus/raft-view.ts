@@ -1,0 +1,20 @@
+// The read-only side of Raft. A component that also changes Raft's state lists those methods in its dependencies.
+
+import type { Raft } from '../../raft/index.js'
+
+export type RaftView = Pick<
+  Raft,
+  | 'term'
+  | 'leader'
+  | 'isLeader'
+  | 'isVoter'
+  | 'isBound'
+  | 'membership'
+  | 'lastIndex'
+  | 'commit'
+  | 'decided'
+  | 'uncommittedBytes'
+  | 'status'
+  | 'entries'
+  | 'insight'
+>

@@ -1,0 +1,35 @@
+// The types of the store actor's context and handlers, as the member's components use them.
+
+import type { Answer, Context, Flow, Later, Ref, Refusal, Returned, Turn } from '../../runtime/actor/index.js'
+import type { StoreMemberProtocol } from './protocol.js'
+
+export type MemberTimer =
+  | 'wake' // A Raft tick or a lease is due.
+  | 'again' // The last batch left work for another turn.
+  | 'hint' // The leader was reported dead, and this member may campaign early.
+  | 'news' // Delayed commit notifications are due.
+  | 'rested' // Throttled watches may receive events again.
+  | PeriodicTimer
+
+/** The timers for compaction, for the progress notifications of watches, and for the corruption check. */
+export type PeriodicTimer = 'compact' | 'progress' | 'corruption'
+
+export type MemberRef = Ref<StoreMemberProtocol>
+export type MemberContext = Context<StoreMemberProtocol, MemberTimer>
+
+/** The context of a function that needs the member's address or the time, but records no effects. */
+export type ReadonlyContext = Pick<MemberContext, 'self' | 'nowMs'>
+
+/** The context of a request whose response has the type `V`. */
+export interface RequestContext<V> extends Omit<Turn<StoreMemberProtocol, MemberTimer, V>, 'stream'> {}
+
+/** A handler responds at once, defers its response, rejects the request, or returns a flow that responds. */
+export type HandlerResult<V> = V | Later<V> | Refusal | Flow<V | Refusal>
+
+type MessageName = keyof StoreMemberProtocol
+
+// These types give the body, the response, the handler's context and the handler's result for the message `K`.
+export type BodyOf<K extends MessageName> = Parameters<StoreMemberProtocol[K]>[0]
+export type ResponseTo<K extends MessageName> = Answer<StoreMemberProtocol, K>
+export type ContextFor<K extends MessageName> = Turn<StoreMemberProtocol, MemberTimer, ResponseTo<K>>
+export type ResultFor<K extends MessageName> = Returned<ResponseTo<K>>

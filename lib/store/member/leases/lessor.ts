@@ -1,0 +1,142 @@
+// The lessor decides when leases expire, like etcd's component of that name. All members agree on which leases exist
+// (lib/store/mvcc), but only the leader tracks their deadlines, on its machine's monotonic clock.
+//
+// Unless it is revoked, a lease lasts for its time to live (TTL) from its last grant or renewal. A new leader gives
+// each lease its full TTL, or the time that remained at its last checkpoint. An expired lease is only reported as gone
+// after its revocation is applied, so it never comes back. See docs/reference/store.md.
+
+import type { Later } from '../../../runtime/actor/index.js'
+import { assert } from '../../../runtime/std/index.js'
+import { type CommandResult, LeaseClock } from '../../mvcc/index.js'
+import { electionTimeoutMsOf, type MemberConfig } from '../config.js'
+import type { Proposals, ResponseBuilder } from '../consensus/proposals.js'
+import type { RaftView } from '../consensus/raft-view.js'
+import type { MemberContext, ReadonlyContext, ResponseTo } from '../context.js'
+import { toRejection } from '../kv/conversions.js'
+import type { StateMachineView } from '../state-machine.js'
+
+type Renewal = ResponseTo<'renewLease'>
+
+interface Dependencies {
+  readonly config: MemberConfig
+  readonly raft: RaftView
+  readonly stateMachine: StateMachineView
+  readonly proposals: Pick<Proposals, 'enqueue' | 'enqueueInternal'>
+}
+
+/** With ticks of 50 ms, this matches etcd's limit of 1,000 revocations a second. */
+const revocationsPerTickMax = 50
+const revocationRetryMs = 3_000
+/** This matches etcd's maxLeaseCheckpointBatchSize. */
+const checkpointsMax = 1_000
+/** The bounds of the interval at which the leader scans the leases for checkpoints that are due. */
+const scanIntervalMs = { min: 200, max: 1_000 }
+/** The longest interval between two checkpoints of a lease. It only matters for long leases. */
+const checkpointEveryMsDefault = 5 * 60_000
+/** etcd has this minimum TTL with its default election timeout of one second. */
+const ttlSecondsMinDefault = 2
+
+export class Lessor {
+  /** A shorter TTL is raised to this value, so that every lease outlasts an election (etcd's minLeaseTTL). */
+  readonly ttlSecondsMin: number
+  readonly #deps: Dependencies
+  /** A new leader extends every lease by an election timeout, because clients could not renew during the election. */
+  readonly #extensionMs: number
+  /** The deadlines of all leases. This is only set between a promotion and the following demotion. */
+  #clock: LeaseClock | undefined
+  #promotedTerm = 0
+  #nextScanMs = 0
+
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+    this.#extensionMs = electionTimeoutMsOf(deps.config)
+    this.ttlSecondsMin = Math.max(ttlSecondsMinDefault, Math.ceil((1.5 * this.#extensionMs) / 1000))
+  }
+
+  /** Whether this member is the leader and has taken over the deadlines. */
+  get isPrimary(): boolean {
+    return this.#clock !== undefined && this.#deps.raft.isLeader
+  }
+
+  /** The time at which `expireAndCheckpoint` next has work, or Infinity if this member tracks no leases. */
+  get nextDueMs(): number {
+    const clock = this.#clock
+    if (clock === undefined) return Number.POSITIVE_INFINITY
+    return Math.min(clock.nextMs ?? Number.POSITIVE_INFINITY, clock.size === 0 ? Number.POSITIVE_INFINITY : this.#nextScanMs)
+  }
+
+  /**
+   * Call this before an entry is applied. A leader takes over the deadlines at the first entry of its own term, because
+   * it has then applied all grants and revocations of earlier leaders.
+   */
+  promoteIfLeader(ctx: MemberContext, entryTerm: number): void {
+    if (this.#promotedTerm === entryTerm && this.#clock !== undefined) return
+    const { raft, stateMachine } = this.#deps
+    if (!raft.isLeader || entryTerm !== raft.term) return
+    this.#clock = LeaseClock.promoted(stateMachine.mvcc.leases.list(), ctx.nowMs, this.#extensionMs)
+    this.#promotedTerm = entryTerm
+    if (this.#clock.size > 0) ctx.log('leases taken over', { leases: this.#clock.size, term: entryTerm })
+  }
+
+  demoteIfDeposed(): void {
+    const { raft } = this.#deps
+    if (!raft.isLeader || raft.term !== this.#promotedTerm) this.#clock = undefined
+  }
+
+  handleApplied(ctx: ReadonlyContext, result: CommandResult): void {
+    if (this.#clock === undefined) return
+    if (result.type === 'leaseGrant') this.#clock.granted(result.id, result.ttlSeconds, ctx.nowMs)
+    else if (result.type === 'leaseRevoke') this.#clock.revoked(result.id)
+  }
+
+  remainingSeconds(id: number, nowMs: number): number {
+    return Math.floor((this.#clock?.remainingMs(id, nowMs) ?? 0) / 1000)
+  }
+
+  /** Renews a lease and responds with its TTL, which is 0 if the lease is gone. */
+  renew(ctx: MemberContext, id: number, reply: Later<Renewal>): void {
+    const { stateMachine, proposals } = this.#deps
+    const { mvcc } = stateMachine
+    const clock = this.#clock
+    assert(clock !== undefined, 'only the primary lessor renews leases')
+    if (!mvcc.leases.has(id)) return ctx.answer(reply, { ttlSeconds: 0, revision: mvcc.revision })
+    const ttlSeconds = clock.keepAlive(id, ctx.nowMs)
+    if (ttlSeconds === undefined) return proposals.enqueue({ type: 'leaseRevoke', id }, reply, toExpiredResponse)
+    const checkpoint = clock.checkpointOf(id)
+    if (checkpoint === 0) return ctx.answer(reply, { ttlSeconds, revision: mvcc.revision })
+    // The checkpoint must first be cleared in the log. Otherwise the next leader would resume from the shorter time.
+    proposals.enqueue({ type: 'leaseCheckpoint', id, remainingTtlSeconds: 0 }, reply, (_result, revision) => {
+      clock.cleared(id, checkpoint)
+      return { ttlSeconds: stateMachine.mvcc.leases.has(id) ? ttlSeconds : 0, revision }
+    })
+  }
+
+  expireAndCheckpoint(ctx: MemberContext): void {
+    this.#revokeExpired(ctx)
+    if (ctx.nowMs >= this.#nextScanMs) this.#nextScanMs = ctx.nowMs + this.#proposeCheckpoints(ctx)
+  }
+
+  #revokeExpired(ctx: MemberContext): void {
+    const clock = this.#clock
+    if (clock === undefined || (clock.nextMs ?? Number.POSITIVE_INFINITY) > ctx.nowMs) return
+    const ids = clock.due(ctx.nowMs, revocationsPerTickMax, revocationRetryMs)
+    for (const id of ids) this.#deps.proposals.enqueueInternal({ type: 'leaseRevoke', id })
+    ctx.log('leases expired', { leases: ids.length })
+  }
+
+  /** Proposes the checkpoints that are due, and returns the delay until the next scan. */
+  #proposeCheckpoints(ctx: MemberContext): number {
+    const { config, proposals } = this.#deps
+    const everyMs = config.leaseCheckpointEveryMs ?? checkpointEveryMsDefault
+    const delayMs = Math.min(scanIntervalMs.max, Math.max(scanIntervalMs.min, everyMs / 5))
+    if (this.#clock === undefined) return delayMs
+    const checkpoints = this.#clock.checkpoints(ctx.nowMs, everyMs, checkpointsMax)
+    for (const checkpoint of checkpoints) proposals.enqueueInternal({ type: 'leaseCheckpoint', ...checkpoint })
+    if (checkpoints.length > 0) ctx.log('leases checkpointed', { leases: checkpoints.length })
+    return checkpoints.length === checkpointsMax ? scanIntervalMs.min : delayMs
+  }
+}
+
+/** Turns the result of a revocation into the response to a renewal that came too late. */
+const toExpiredResponse: ResponseBuilder<Renewal> = (result, revision) =>
+  result.type === 'failed' && result.code !== 'leaseNotFound' ? toRejection(result) : { ttlSeconds: 0, revision }
