@@ -245,6 +245,20 @@ t.test('the ratchet only turns one way', async t => {
   t.strictSame(shortFunctions([sourceOf('lib/runtime/std/a.ts', long(58, 'function f() {'))], functionLinesMax, []), [])
 })
 
+t.test('comments and imports do not count toward the length of a file or function', async t => {
+  const comments = '// a\n/**\n * b\n */\n'
+  const file = sourceOf('lib/runtime/std/a.ts', `import {\n  a\n} from 'a'\nimport b from 'b'\n${comments}a() // c\nb()\n`)
+  t.strictSame(
+    [1, 2].map(max => shortFiles([file], max, []).length),
+    [1, 0]
+  )
+  const body = sourceOf('lib/runtime/std/a.ts', `${comments}function f() {\n${comments}a()\n}\n`)
+  t.strictSame(
+    [2, 3].map(max => shortFunctions([body], max, []).length),
+    [1, 0]
+  )
+})
+
 t.test('exceptions are needed', async t => {
   report(t, exceptionsAreUsed(sources))
   t.equal(exceptionsAreUsed([sourceOf('a.ts', 'x')], [{ file: 'a.ts', words: ['Date'], reason: '' }]).length, 1)

@@ -312,19 +312,39 @@ export function ratchet(what: string, max: number, measured: ReadonlyMap<string,
 
 const measuredPath = (path: string): boolean => ['actors', 'bin', 'build'].includes(folderOf(path)) || path.startsWith('lib/')
 
+/** Returns the numbers of the lines that hold only a comment. */
+function commentLinesOf({ text, tokens }: Source): number[] {
+  const lines = text.split('\n')
+  return tokens
+    .filter(({ kind }) => kind === 'comment')
+    .flatMap(({ text, line }) =>
+      text.split('\n').flatMap((piece, at) => (lines[line + at - 1]?.trim() === piece.trim() ? [line + at] : []))
+    )
+}
+
+const importLineCount = (text: string): number =>
+  (text.match(/^import (?:type )?(?:\{[^}]*\})?.*$/gm) ?? []).flatMap(statement => statement.split('\n')).length
+
+/** Comments and imports do not count, so that nobody shortens an explanation to fit the limit. */
 export function shortFiles(sources: readonly Source[], max = fileLinesMax, list = longFiles): string[] {
   const lines = new Map<string, number>()
-  for (const { path, text } of sources) if (measuredPath(path)) lines.set(path, text.split('\n').length - 1)
+  for (const source of sources) {
+    const { path, text } = source
+    if (measuredPath(path)) lines.set(path, text.split('\n').length - 1 - commentLinesOf(source).length - importLineCount(text))
+  }
   return ratchet('file', max, lines, list)
 }
 
 export function shortFunctions(sources: readonly Source[], max = functionLinesMax, list = longFunctions): string[] {
   const lines = new Map<string, number>()
-  for (const { path, tokens } of sources) {
+  for (const source of sources) {
+    const { path, tokens } = source
     if (!measuredPath(path)) continue
+    const commentLines = commentLinesOf(source)
     for (const span of functionsOf(tokens)) {
       const name = `${path}: ${span.name}`
-      lines.set(name, Math.max(span.lines, lines.get(name) ?? 0))
+      const comments = commentLines.filter(line => line >= span.line && line < span.line + span.lines)
+      lines.set(name, Math.max(span.lines - comments.length, lines.get(name) ?? 0))
     }
   }
   return ratchet('function', max, lines, list)
