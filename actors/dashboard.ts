@@ -3,8 +3,9 @@
 //
 // The actor reads the store and the trace directly, so it keeps working while the API server or any one store member is
 // down. It sends the user's actions to the API servers and the control socket. The logic and its guarantees are in
-// lib/page/live.
+// lib/dashboard/live.
 
+import { type ApiPlace, bodyBytesMax, PageServer, Witness } from '../lib/dashboard/live/index.js'
 import { controlPort } from '../lib/io/control/index.js'
 import { type HttpOwner, httpPort } from '../lib/io/http/index.js'
 import { resourcesPort } from '../lib/io/resources/index.js'
@@ -12,7 +13,6 @@ import type { SocketAddress } from '../lib/io/sockets/index.js'
 import { tracePort } from '../lib/io/trace/index.js'
 import { discoverStores, StoreClient } from '../lib/kubernetes/apiserver/index.js'
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
-import { type ApiPlace, bodyBytesMax, PageServer, Witness } from '../lib/page/live/index.js'
 import { type Actor, ask, type Context, type Flow, type Later, type Ref, sleep } from '../lib/runtime/actor/index.js'
 import type { ActionRecord } from '../lib/runtime/trace/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'

@@ -2,13 +2,8 @@
 // or asks a kubelet to run a command in a pod. It runs only while probes are in use.
 //
 // Calls go through DNS and the node's own routing rules. The informers are used only to find the Service's port, to
-// choose the pod for a command, and to explain results. The logic is in lib/proof/probe.
+// choose the pod for a command, and to explain results. The logic is in lib/chaos/probe.
 
-import { clientSocketsPort } from '../lib/containers/pod-network/index.js'
-import { socketsPort } from '../lib/io/sockets/index.js'
-import { ApiClient, type ApiRef, Informer, resources } from '../lib/kubernetes/client/index.js'
-import type { EndpointSlice, NetworkPolicy, Pod, Service } from '../lib/kubernetes/kinds/index.js'
-import { serviceOf } from '../lib/kubernetes/proxy/index.js'
 import {
   backendsOf,
   type ClientSockets,
@@ -23,7 +18,12 @@ import {
   probeTimeoutMs,
   type ServiceView,
   timedOut
-} from '../lib/proof/probe/index.js'
+} from '../lib/chaos/probe/index.js'
+import { clientSocketsPort } from '../lib/containers/pod-network/index.js'
+import { socketsPort } from '../lib/io/sockets/index.js'
+import { ApiClient, type ApiRef, Informer, resources } from '../lib/kubernetes/client/index.js'
+import type { EndpointSlice, NetworkPolicy, Pod, Service } from '../lib/kubernetes/kinds/index.js'
+import { serviceOf } from '../lib/kubernetes/proxy/index.js'
 import { type Actor, ask, type Context, type Flow, type Later, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
 import type { KubeletProtocol } from './kubelet.js'
 

@@ -1,6 +1,6 @@
 // check: how much processor time the verdict on a large history takes, on one core: what clients of a store saw, with lost answers.
 
-import { checkStore, type StoreQuestion, sampleHistory, shrinkHistory } from '../lib/proof/check/index.js'
+import { checkStore, type StoreQuestion, sampleHistory, shrinkHistory } from '../lib/checkers/index.js'
 import { median } from './measure.js'
 import type { Figure, Scenario } from './scenario.js'
 

@@ -4,8 +4,8 @@
 
 import * as fs from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import type { Plan } from '../lib/proof/explore/index.js'
-import { exploreWith, Pool, type Progress, readWorkload, Search, type SearchOptions } from '../lib/testing/explore/index.js'
+import type { Plan } from '../lib/explore/analysis/index.js'
+import { exploreWith, Pool, type Progress, readWorkload, Search, type SearchOptions } from '../lib/explore/runner/index.js'
 import { median } from './measure.js'
 import { processorMs, residentBytes } from './processor.js'
 import type { Scenario } from './scenario.js'

@@ -1,6 +1,8 @@
 // simulator: how fast simulated time passes, on one core: the workloads of `kabuki sim` without faults, with what they record and
 // check, in a thread of the pool that runs them there.
 
+import { SeedPool } from '../lib/runtime/threads/seed-pool.js'
+import { seedsUrlOf } from '../lib/simulation/node/index.js'
 import {
   type ClusterRunPlan,
   type SeedAnswer,
@@ -8,9 +10,7 @@ import {
   type StorePlan,
   type WorkloadName,
   workloads
-} from '../lib/proof/workloads/index.js'
-import { SeedPool } from '../lib/runtime/threads/seed-pool.js'
-import { seedsUrlOf } from '../lib/simulation/node/index.js'
+} from '../lib/workloads/index.js'
 import { median } from './measure.js'
 import type { Figure, Scenario } from './scenario.js'
 

@@ -13,8 +13,8 @@ import { besideTheBundles, bundleLibraries } from './bundles/libraries.js'
 import { writeLicenses } from './bundles/licenses.js'
 import { coldCacheName, loaderOf } from './bundles/loader.js'
 import { warmCaches } from './bundles/warm.js'
-import { doorsFor } from './page/doors.js'
-import { buildPage } from './page/page.js'
+import { doorsFor } from './dashboard/doors.js'
+import { buildPage } from './dashboard/page.js'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 const checkout = fileURLToPath(new URL('../../', import.meta.url))
@@ -78,13 +78,13 @@ export async function bundle(): Promise<void> {
       { in: `${root}lib/testing/clock/node-preload.js`, out: 'clock-preload' },
       { in: `${root}lib/containers/pod-network/node/tunnel-worker.js`, out: 'tunnel-worker' },
       // A machine of `kabuki run`.
-      { in: `${root}lib/system/threads/system-worker.js`, out: 'system-worker' },
+      { in: `${root}lib/user-actors/threads/system-worker.js`, out: 'system-worker' },
       // What a pool of threads runs for `kabuki sim`.
       { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
       ...['store', 'system', 'cluster'].map(name => ({ in: `${root}lib/simulation/node/${name}-seed.js`, out: `${name}-seed` }))
     ],
     outdir,
-    plugins: [...common.plugins, compiledUp, doorsFor(/\/dist\/(bin|lib\/faults|lib\/system\/threads)\/.*\.js$/)], // A command loads only what it calls.
+    plugins: [...common.plugins, compiledUp, doorsFor(/\/dist\/(bin|lib\/faults|lib\/user-actors\/threads)\/.*\.js$/)], // A command loads only what it calls.
     splitting: true,
     format: 'esm',
     banner: { js: requireBanner }
@@ -115,7 +115,7 @@ export async function bundle(): Promise<void> {
       )
     )
   ]
-  const doors = [library('lib/index.js', 'index', outdir), library('lib/system/door/index.js', 'actors', outdir)]
+  const doors = [library('lib/index.js', 'index', outdir), library('lib/user-actors/entry-point/index.js', 'actors', outdir)]
   const metafiles = await Promise.all([main, ...doors, ...compiled, bundleLibraries(outdir, checkout, requireBanner), buildPage()])
   writeLicenses(metafiles.flat(), checkout, `${outdir}/LICENSES.txt`)
   if (hasSourceMaps) return writeFileSync(`${outdir}/thread-container.cjs`, "require('./thread-containers.cjs')\n")

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 
 const relativeImport = /(?:from |import |import\()["'](\.[^"']+)\.js["']/g
 /** Each with the bundle that has its values. */
-const doors = { 'lib/index': 'index.cjs', 'lib/system/door/index': 'actors.cjs' }
+const doors = { 'lib/index': 'index.cjs', 'lib/user-actors/entry-point/index': 'actors.cjs' }
 
 /** Writes `types/` in that folder, which is where `tsc` has written and the bundles are. */
 export function writeDeclarations(dist: string): void {

@@ -22,7 +22,7 @@ if (values.parts) {
 }
 
 const { default: t } = await import('tap')
-const { filesOf, ownProcess } = await import('./shelves/shelf.js')
+const { filesOf, ownProcess } = await import('./suites/shelf.js')
 const timeoutMs = 1_200_000
 
 function run(test, files: readonly string[], lanes: number, variables = {}): void {
@@ -40,7 +40,7 @@ function run(test, files: readonly string[], lanes: number, variables = {}): voi
 function interleaved(files: readonly string[]): string[] {
   const waits = (file: string): boolean => /^(docs|e2e|kubernetes)\//.test(file)
   // These are slow and last by name. At the end they would leave a core idle.
-  const startsFirst = (file: string): boolean => /^(e2e\/workloads|zoo\/)/.test(file)
+  const startsFirst = (file: string): boolean => /^(e2e\/workloads|mutation\/)/.test(file)
   return [files.filter(waits), files.filter(file => !waits(file))]
     .flatMap(sort => sort.map((file, at) => ({ file, place: startsFirst(file) ? 0 : (at + 0.5) / sort.length })))
     .sort((a, b) => a.place - b.place)
@@ -49,7 +49,7 @@ function interleaved(files: readonly string[]): string[] {
 
 t.setTimeout(0)
 if (values.long) {
-  const files = filesOf([''], ['shelves/']).filter(hasLongTests)
+  const files = filesOf([''], ['suites/']).filter(hasLongTests)
   for (const name of chosen.length === 0 ? names : chosen) {
     const named = jobs.filter(job => job.name === name || job.part.name === name)
     if (named.length === 0) t.fail(`there is no part "${name}": use ${names.join(', ')}`)
@@ -59,6 +59,6 @@ if (values.long) {
     }
   }
 } else {
-  const files = filesOf(['shelves/', ...ownProcess]).filter(file => chosen.length === 0 || chosen.some(path => file.startsWith(path)))
+  const files = filesOf(['suites/', ...ownProcess]).filter(file => chosen.length === 0 || chosen.some(path => file.startsWith(path)))
   run(t, interleaved(files), 3) // One more than a small machine's cores: files that start clusters wait a third of the time.
 }

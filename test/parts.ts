@@ -15,24 +15,24 @@ interface Part {
 }
 
 export const parts: readonly Part[] = [
-  { name: 'seeds', files: /^(proof\/search|runtime\/sim|store\/raft)\//, lanes: 2 },
-  { name: 'zoo', files: /^zoo\//, lanes: 1 },
+  { name: 'seeds', files: /^(seed-search|runtime\/sim|store\/raft)\//, lanes: 2 },
+  { name: 'mutation', files: /^mutation\//, lanes: 1 },
   { name: 'planted', files: /^e2e\/planted\.test/, lanes: 1, shares: 4 },
   { name: 'explore-command', files: /^e2e\/explore-command/, lanes: 1 },
   { name: 'explore', files: /^(e2e|docs)\/explore/, lanes: 1 },
   { name: 'fault-table', files: /^e2e\/fault-table/, lanes: 1 },
   { name: 'fault-effects', files: /^e2e\/fault-effects/, lanes: 1, shares: 2 },
-  { name: 'chaos', files: /^(e2e\/(chaos|story|experiments|probes)|docs\/chaos|proof\/experiment)/, lanes: 3 },
+  { name: 'chaos', files: /^(e2e\/(chaos|story|experiments|probes)|docs\/chaos|chaos\/experiment)/, lanes: 3 },
   { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-ends))/, lanes: 3 },
   { name: 'containers', files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|namespaces|own-images|programs))/, lanes: 2 },
   { name: 'machines', files: /^e2e\/(advertised|joining|lab|own-components|three-kabukis)/, lanes: 2 },
   { name: 'real-nodes', files: /^e2e\/real-nodes/, lanes: 1 },
   { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watchers))/, lanes: 2 },
   { name: 'full-store', files: /^e2e\/full-store/, lanes: 1 },
-  { name: 'dashboard', files: /^(page\/|e2e\/page|docs\/lessons)/, lanes: 2 },
+  { name: 'dashboard', files: /^(dashboard\/|e2e\/page|docs\/lessons)/, lanes: 2 },
   { name: 'clients', files: /^e2e\/(examples|envtest)/, lanes: 2 },
   { name: 'clock', files: /^e2e\/clock/, lanes: 1 },
-  { name: 'actors', files: /^(system\/|docs\/actors)/, lanes: 1 },
+  { name: 'actors', files: /^(user-actors\/|docs\/actors)/, lanes: 1 },
   { name: 'package', files: /^(docs\/|e2e\/package)/, lanes: 2 },
   { name: 'other', files: /^/, lanes: 3 }
 ]

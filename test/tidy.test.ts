@@ -172,8 +172,8 @@ const rules: readonly Rule[] = [
   {
     name: 'no text is asked to match an empty one',
     check: matchesCanFail,
-    bad: [['test/page/views.test.ts', "t.match(say('', 1), { told: [{ reason: '' }] }, 'nothing')"]],
-    good: ['test/page/views.test.ts', "t.match(say(''), { reason: /^$/, of: [`${a}`, `${b} is`] }, '')\nt.equal(say('a'), '')"]
+    bad: [['test/dashboard/views.test.ts', "t.match(say('', 1), { told: [{ reason: '' }] }, 'nothing')"]],
+    good: ['test/dashboard/views.test.ts', "t.match(say(''), { reason: /^$/, of: [`${a}`, `${b} is`] }, '')\nt.equal(say('a'), '')"]
   },
   {
     name: 'no comment begins with "Of"',

@@ -21,7 +21,7 @@ import {
   shrinkRegisters,
   storeQuestion,
   violationPage
-} from '../../lib/proof/check/index.js'
+} from '../../lib/checkers/index.js'
 import { encodingOf } from '../../lib/runtime/std/index.js'
 import { writeTrace } from '../format/trace-file.js'
 import { fail, failureText, write } from '../output.js'

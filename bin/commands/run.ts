@@ -2,9 +2,9 @@
 
 import { rosterUrl, shellWord } from '../../lib/cluster/index.js'
 import { counted, formatDuration } from '../../lib/runtime/std/index.js'
-import { faultsOf, type LoadedSystem, loadSystem, scheduleOf } from '../../lib/system/index.js'
-import { compile, importCompiled } from '../../lib/system/node/index.js'
-import { runOnThreads, type ThreadsRun } from '../../lib/system/threads/index.js'
+import { faultsOf, type LoadedSystem, loadSystem, scheduleOf } from '../../lib/user-actors/index.js'
+import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
+import { runOnThreads, type ThreadsRun } from '../../lib/user-actors/threads/index.js'
 import { SightingLines } from '../format/sighting-lines.js'
 import { brokenLines } from '../format/system-failure.js'
 import { TraceFile } from '../format/trace-file.js'

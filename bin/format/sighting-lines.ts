@@ -2,8 +2,8 @@
 // Actors' output is rate-limited, with a count of the omitted lines. Faults and crashes are always printed.
 
 import { printableLine } from '../../lib/runtime/std/index.js'
-import { secondsOf } from '../../lib/system/index.js'
-import type { Sighting } from '../../lib/system/threads/index.js'
+import { secondsOf } from '../../lib/user-actors/index.js'
+import type { Sighting } from '../../lib/user-actors/threads/index.js'
 
 const linesPerSecondMax = 100
 const timeWidth = 9

@@ -1,7 +1,7 @@
 // Formats the effects of a fault as text and as JSON. All times are relative to the fault.
 
-import type { FaultAccount, Problem, Sentence } from '../../lib/page/views/index.js'
-import { brief, duration } from '../../lib/page/views/index.js'
+import type { FaultAccount, Problem, Sentence } from '../../lib/dashboard/views/index.js'
+import { brief, duration } from '../../lib/dashboard/views/index.js'
 import { firstLines, folded, printableLine } from '../../lib/runtime/std/index.js'
 
 const timeWidth = 10

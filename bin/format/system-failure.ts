@@ -2,8 +2,8 @@
 
 import { formatFault } from '../../lib/faults/index.js'
 import { folded } from '../../lib/runtime/std/index.js'
-import { type Failure, type Strike, secondsOf } from '../../lib/system/index.js'
-import type { StoryLine } from '../../lib/system/steps/index.js'
+import { type Failure, type Strike, secondsOf } from '../../lib/user-actors/index.js'
+import type { StoryLine } from '../../lib/user-actors/steps/index.js'
 
 export interface Logged {
   readonly atUs: number

@@ -3,7 +3,7 @@
 
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
-import { ObjectTeller } from '../../lib/page/chronicle/index.js'
+import { ObjectTeller } from '../../lib/dashboard/cluster-history/index.js'
 import type { Onlooker } from '../../lib/runtime/sim/index.js'
 import { type TraceHead, type TraceRecord, traceLine, traceVersion } from '../../lib/runtime/trace/index.js'
 

@@ -4,7 +4,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { AddedController } from '../plan/index.js'
+import type { AddedController } from '../topology/index.js'
 
 const folderIn = (dataDir: string): string => path.join(dataDir, 'controllers')
 const fileOf = (dataDir: string, name: string, ending: 'json' | 'mjs'): string => path.join(folderIn(dataDir), `${name}.${ending}`)

@@ -3,7 +3,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { ProgramImage } from '../containers/program/index.js'
-import type { ClusterShape } from '../plan/index.js'
+import type { ClusterShape } from '../topology/index.js'
 
 /** By the full name of the image. */
 export type AddedImages = Readonly<Record<string, ProgramImage>>

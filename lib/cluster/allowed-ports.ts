@@ -1,7 +1,7 @@
 // Checks `--allow-host-ports` against the rest of a cluster's shape, and writes the rules for it in a cluster with real containers.
 
 import { contains, hostAlias } from '../io/sockets/index.js'
-import type { ClusterShape } from '../plan/index.js'
+import type { ClusterShape } from '../topology/index.js'
 
 /** Throws an Error that says what to do. */
 export function checkAllowedPorts({ allowHostPorts, runtime, serviceCidr, advertiseAddress = '' }: ClusterShape): void {

@@ -1,6 +1,6 @@
 // The read-only views of a running cluster that its request handlers take. A handler that needs more declares it in its own file.
 
-import type { ClusterPlan, ClusterShape } from '../plan/index.js'
+import type { ClusterPlan, ClusterShape } from '../topology/index.js'
 import type { ClusterRuntime } from './host.js'
 import type { Membership } from './members/membership.js'
 

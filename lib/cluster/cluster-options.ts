@@ -1,6 +1,6 @@
 // The options of a cluster's start: its shape, data directory and ports.
 
-import { type ClusterShape, defaultShape } from '../plan/index.js'
+import { type ClusterShape, defaultShape } from '../topology/index.js'
 import type { BroughtCredentials } from './pki/credentials.js'
 
 export interface ClusterOptions extends Partial<ClusterShape> {

@@ -2,6 +2,7 @@
 
 import * as path from 'node:path'
 import type { ControlRequest } from '../io/control/node/index.js'
+import { machineOf } from '../runtime/actor/index.js'
 import {
   type ClusterPlan,
   type ClusterShape,
@@ -10,8 +11,7 @@ import {
   type NodeChanges,
   noNodeChanges,
   supervisorSpec
-} from '../plan/index.js'
-import { machineOf } from '../runtime/actor/index.js'
+} from '../topology/index.js'
 import { type ClusterOptions, etcdPortsOf, keptInOf } from './cluster-options.js'
 import { answerControl, type ControlledCluster } from './control/control.js'
 import type { Experiments } from './control/experiments.js'

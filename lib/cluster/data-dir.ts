@@ -15,8 +15,8 @@ import {
   serveControlOf
 } from '../io/control/node/index.js'
 import { hasOwnNetwork } from '../io/network/index.js'
-import type { NodeChanges } from '../plan/index.js'
 import { removeScratch, unlockDirectories } from '../runtime/threads/index.js'
+import type { NodeChanges } from '../topology/index.js'
 import { exclusively } from './claim.js'
 import { kabukiCommand } from './command-line.js'
 

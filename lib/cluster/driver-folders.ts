@@ -2,7 +2,7 @@
 
 import { mkdirSync } from 'node:fs'
 import * as path from 'node:path'
-import type { ClusterPlan } from '../plan/index.js'
+import type { ClusterPlan } from '../topology/index.js'
 
 const folders = ['plugins_registry', 'plugins', 'cdi', 'device-plugins']
 

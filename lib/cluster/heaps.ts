@@ -1,9 +1,9 @@
 // Chooses the heap limits of a thread from the actor that it runs. The limits match the store's quota, so the store rejects writes before a
 // thread runs out of memory.
 
-import type { ClusterShape } from '../plan/index.js'
 import type { HeapLimits } from '../runtime/threads/index.js'
 import { quotaBytesDefault } from '../store/member/index.js'
+import type { ClusterShape } from '../topology/index.js'
 
 const mib = 2 ** 20
 

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { ClusterShape } from '../plan/index.js'
+import type { ClusterShape } from '../topology/index.js'
 
 const bytesMax = 16 << 20 // Each node has a copy.
 

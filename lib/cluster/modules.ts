@@ -1,6 +1,6 @@
 // Locates the bundles that threads load.
 
-import type { ClusterShape } from '../plan/index.js'
+import type { ClusterShape } from '../topology/index.js'
 
 const bundle = import.meta.url.includes('/bundle/') ? './' : '../../bundle/'
 

@@ -7,8 +7,8 @@ import { homedir } from 'node:os'
 import * as path from 'node:path'
 import { controlSocketPath, isControlFolder } from '../io/control/node/index.js'
 import type { HostMount } from '../kubernetes/kubelet/index.js'
-import type { ClusterShape } from '../plan/index.js'
 import { isWithin } from '../runtime/std/index.js'
+import type { ClusterShape } from '../topology/index.js'
 import { dataDirDefault } from './command-line.js'
 
 type Options = Pick<ClusterShape, 'mounts' | 'runtime'>

@@ -13,7 +13,7 @@ import {
   standInRange,
   uplinkRange
 } from '../kubernetes/network/index.js'
-import type { ClusterShape } from '../plan/index.js'
+import type { ClusterShape } from '../topology/index.js'
 import type { ClusterFacts } from './data-dir.js'
 import { canListen } from './free-port.js'
 import { lendAddresses } from './namespaces/index.js'

@@ -10,7 +10,7 @@ import {
   serviceRanges,
   uplinkRange
 } from '../kubernetes/network/index.js'
-import { type ClusterShape, nodesMax, worker } from '../plan/index.js'
+import { type ClusterShape, nodesMax, worker } from '../topology/index.js'
 import { allowedPortRules } from './allowed-ports.js'
 
 /** Throws an Error that says what to do. */

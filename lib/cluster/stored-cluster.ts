@@ -6,9 +6,9 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
-import { type ClusterShape, noNodeChanges, workerIndex } from '../plan/index.js'
 import { markFileOf, marksFolder } from '../runtime/threads/index.js'
 import { clusterIdOf, segmentHeaderBytes } from '../store/wal/index.js'
+import { type ClusterShape, noNodeChanges, workerIndex } from '../topology/index.js'
 import { kabukiCommand } from './command-line.js'
 import { type ClusterFacts, readFacts } from './data-dir.js'
 

@@ -1,7 +1,7 @@
 // Checks the settings that only some Kubernetes versions accept. Flags are parsed before the version is known.
 
 import { gatesOf } from '../kubernetes/gates/index.js'
-import type { ClusterShape } from '../plan/index.js'
+import type { ClusterShape } from '../topology/index.js'
 
 const certificatesOf = (pem = ''): string[] => pem.replace(/\s/g, '').match(/(?<=BEGINCERTIFICATE-----)[^-]+/g) ?? []
 

@@ -3,8 +3,8 @@
 // The check reads the store's own history, so it covers the writes of every client, whether or not anyone was watching.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { brokenNow, type Laws, Past, type Shown, type StoredChange, StoredHistory, standing } from '../checkers/index.js'
 import type { PastParams, PastReply } from '../cluster/index.js'
-import { brokenNow, type Laws, Past, type Shown, type StoredChange, StoredHistory, standing } from '../proof/check/index.js'
 import type { KubernetesObject, ObjectReference } from './client.js'
 
 /** A snapshot of all stored objects. A kind with several versions appears in its storage version. */

@@ -5,7 +5,8 @@ export type { Exit } from '../io/process/node/index.js'
 export type { HistoryEntry } from '../kubernetes/apiserver/index.js'
 export type { ExecAnswer } from '../kubernetes/exec/index.js'
 export type { Account } from './accounts.js'
-export type { CheckOptions, Moment, Promised, Verdict, Violation } from './check.js'
+export type { ChaosMethods } from './chaos.js'
+export { type CheckOptions, changesOf, type Moment, type Promised, type Verdict, type Violation } from './check.js'
 export {
   ApiError,
   Client,
@@ -18,8 +19,11 @@ export {
 export { goClockFlag } from './clock/go-overlay.js'
 export { archiveOf } from './envtest/archive.js'
 export { envtestFolder, envtestPrograms } from './envtest/folder.js'
+export { openRequests } from './history.js'
 export type { RuleHandle } from './rule-handle.js'
+export { readInstallation } from './run/installation.js'
+export { canIsolate } from './run/namespaces.js'
 export type { Program } from './run/program.js'
-export type { RunOptions } from './run/run.js'
+export { type RunOptions, readCommand } from './run/run.js'
 export type { SettledOptions } from './settled.js'
 export { RunningCluster, type StartOptions, startCluster, type Told } from './start-cluster.js'

@@ -2,7 +2,7 @@
 //
 // Memory is bounded: only the latest responses are kept. Requests that allow a stale response are not recorded.
 
-import type { Shown } from '../proof/check/index.js'
+import type { Shown } from '../checkers/index.js'
 
 interface Asked extends Pick<Shown, 'group' | 'plural' | 'namespace' | 'name' | 'isRead'> {
   readonly invokedUs: number

@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { withJunit } from '../../bin/commands/sim/junit.js'
-import { commandOf } from '../../lib/proof/workloads/index.js'
-import { fileOf, register } from '../system/systems.js'
+import { commandOf } from '../../lib/workloads/index.js'
+import { fileOf, register } from '../user-actors/systems.js'
 
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 const sim = (...args: string[]): { status: number | null; stdout: string; stderr: string } =>

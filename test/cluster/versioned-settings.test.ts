@@ -3,7 +3,7 @@
 import t from 'tap'
 import { checkSettings } from '../../lib/cluster/versioned-settings.js'
 import { auditPolicyOf } from '../../lib/kubernetes/apiserver/index.js'
-import { type ClusterShape, defaultShape } from '../../lib/plan/index.js'
+import { type ClusterShape, defaultShape } from '../../lib/topology/index.js'
 
 const pem = (text: string): string => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`
 const check = (kubernetesVersion: string, settings: object) => () =>

@@ -8,7 +8,7 @@ import { runGuide } from './guide.js'
 const text = readFileSync('docs/reference/explore.md', 'utf8')
 
 t.test('the reference has a row for each kind of plan', async t => {
-  const [, kinds] = /export type PlanKind =([^;]*?)\n\n/.exec(readFileSync('lib/proof/explore/plan.ts', 'utf8'))
+  const [, kinds] = /export type PlanKind =([^;]*?)\n\n/.exec(readFileSync('lib/explore/analysis/plan.ts', 'utf8'))
   const rows = text.slice(text.indexOf('### Plans'), text.indexOf('### Updates')).match(/(?<=^\| `)[\w-]+/gm)
   t.strictSame(rows.sort(), kinds.match(/[\w-]+/g).sort())
 })

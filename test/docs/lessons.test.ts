@@ -15,7 +15,7 @@ import { hashToken, sight } from './sighting.js'
 import { typeBlocks } from './terminal.js'
 
 const folder = 'docs/lessons'
-const views = 'lib/page/web/views'
+const views = 'lib/dashboard/web/views'
 const records = process.env.KABUKI_RECORD === '1'
 const nothing = /(?!)/g
 const only = process.env.KABUKI_SHOW

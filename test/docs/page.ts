@@ -7,7 +7,7 @@
 // two moments of the blocks, `<!-- 5 ms: 10.593 s - 10.588 s -->`. `<!-- not measured: 404, a minute -->` names the others, and all times in words.
 // `<!-- never: Deployment web is created -->` says what the last `sh` before it does not show.
 
-import { duration } from '../../lib/page/views/index.js'
+import { duration } from '../../lib/dashboard/views/index.js'
 import { token } from './sighting.js'
 
 const fence = /^((?:<!-- (?:long|fails) -->\n)*)```(\w*)\n([\s\S]*?)^```$/gm

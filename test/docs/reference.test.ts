@@ -6,10 +6,10 @@ import t from 'tap'
 import { readStartOptions } from '../../bin/commands/up/start-options.js'
 import { camelCase, catalogue } from '../../lib/faults/index.js'
 import { versionVariable } from '../../lib/kubernetes/gates/index.js'
-import { defaultShape } from '../../lib/plan/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
+import { defaultShape } from '../../lib/topology/index.js'
 import { effectsTable } from '../faults/effects/outcomes.js'
-import { zooPage } from '../zoo/table.js'
+import { zooPage } from '../mutation/table.js'
 import { commandsPage } from './commands.js'
 
 const read = (path: string): string => readFileSync(path, 'utf8')

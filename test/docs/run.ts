@@ -1,16 +1,16 @@
 // Run: what the page shows of a link, as lines: the sentences, the messages, what became of objects, and why a pod is where it is.
 
 import { supervisorOf } from '../../actors/supervisor.js'
-import { Chronicle } from '../../lib/page/chronicle/index.js'
-import { Playground, readLink, SystemPlayground } from '../../lib/page/playground/index.js'
-import { accountOf, historyOf, momentText, Story, stepBeside } from '../../lib/page/views/index.js'
-import { saying } from '../../lib/page/views/messages/message-words.js'
-import { workloads } from '../../lib/proof/workloads/index.js'
+import { Chronicle } from '../../lib/dashboard/cluster-history/index.js'
+import { Playground, readLink, SystemPlayground } from '../../lib/dashboard/playground/index.js'
+import { accountOf, historyOf, momentText, Story, stepBeside } from '../../lib/dashboard/views/index.js'
+import { saying } from '../../lib/dashboard/views/messages/message-words.js'
 import { runSeed as runCluster } from '../../lib/simulation/node/cluster-seed.js'
 import { runSeed as runStore } from '../../lib/simulation/node/store-seed.js'
-import { loadSystem } from '../../lib/system/index.js'
-import { compile, importCompiled } from '../../lib/system/node/index.js'
-import { cast } from '../page/playground/cast.js'
+import { loadSystem } from '../../lib/user-actors/index.js'
+import { compile, importCompiled } from '../../lib/user-actors/node/index.js'
+import { workloads } from '../../lib/workloads/index.js'
+import { cast } from '../dashboard/playground/cast.js'
 
 const stepUs = 1_000_000
 const steppedUs = 2_500_000 // The view Raft opens before what it is about, and the reader steps on from there.

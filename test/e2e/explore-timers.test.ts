@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
-import { explore } from '../../lib/testing/explore/index.js'
+import { explore } from '../../lib/explore/runner/index.js'
 import { unlessLong } from '../long.js'
 
 const long = { skip: unlessLong, timeout: 600_000 }

@@ -3,7 +3,7 @@
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import * as kabuki from '../../lib/index.js'
-import * as actors from '../../lib/system/door/index.js'
+import * as actors from '../../lib/user-actors/entry-point/index.js'
 import { run } from './cluster.js'
 
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))

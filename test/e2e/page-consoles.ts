@@ -6,8 +6,8 @@ import type { Duplex } from 'node:stream'
 import type { Locator, Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { WebSocket } from 'ws'
+import { openChromium, unlessChromium } from '../dashboard/browser.js'
 import { unlessLong } from '../long.js'
-import { openChromium, unlessChromium } from '../page/browser.js'
 import { type TestCluster, until } from './cluster.js'
 
 const onlyLong = { skip: unlessLong }

@@ -16,7 +16,7 @@ import t, { type Test } from 'tap'
 import * as kabuki from '../../lib/index.js'
 import { kubernetesVersions, latestVersion } from '../../lib/kubernetes/gates/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
-import * as actors from '../../lib/system/door/index.js'
+import * as actors from '../../lib/user-actors/entry-point/index.js'
 import { unlessLong } from '../long.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 

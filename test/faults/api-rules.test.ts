@@ -5,9 +5,9 @@ import { find } from '../../actors/roster.js'
 import { supervisorOf } from '../../actors/supervisor.js'
 import { apiserversOf, RuleCounter, ruleCounterAddress } from '../../lib/faults/index.js'
 import type { ApiRule } from '../../lib/kubernetes/apiserver/index.js'
-import { type ClusterCast, workloads } from '../../lib/proof/workloads/index.js'
 import { type Actor, type AnyActor, ask, type Flow, sleep } from '../../lib/runtime/actor/index.js'
 import { cast } from '../../lib/simulation/node/cluster-seed.js'
+import { type ClusterCast, workloads } from '../../lib/workloads/index.js'
 import { unlessLong } from '../long.js'
 
 const skip = unlessLong

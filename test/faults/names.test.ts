@@ -1,10 +1,10 @@
 // Tests that every command that injects random faults accepts both the catalogue's names and all released names.
 
 import t from 'tap'
+import { liveFaultKinds } from '../../lib/chaos/runner/index.js'
 import { catalogue, catalogueNamesOf, readFaultNames } from '../../lib/faults/index.js'
-import { liveFaultKinds } from '../../lib/proof/chaos-run/index.js'
-import { workloads } from '../../lib/proof/workloads/index.js'
-import { faultsOf } from '../../lib/system/index.js'
+import { faultsOf } from '../../lib/user-actors/index.js'
+import { workloads } from '../../lib/workloads/index.js'
 
 const read = (text: string, own: readonly string[]): string[] => readFaultNames(text, { own, whyNot: name => `not ${name}` })
 const drawers = [liveFaultKinds, ...Object.values(workloads).map(({ faults }) => faults)]

@@ -1,8 +1,8 @@
 // Tests which errors `explore` takes for kabuki's own.
 
 import t from 'tap'
+import { isOwnFailure, ownFailure } from '../../lib/explore/runner/overload.js'
 import { ApiError } from '../../lib/testing/client.js'
-import { isOwnFailure, ownFailure } from '../../lib/testing/explore/overload.js'
 
 const inFile = (cause: Error): Error => new Error(`crds: crd.yaml: ${cause.message}`, { cause })
 

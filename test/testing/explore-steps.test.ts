@@ -2,9 +2,9 @@
 
 import { join } from 'node:path'
 import t from 'tap'
-import { excerptOf } from '../../lib/testing/explore/explore-error.js'
-import { explore } from '../../lib/testing/explore/index.js'
-import { readWorkload } from '../../lib/testing/explore/steps.js'
+import { excerptOf } from '../../lib/explore/runner/explore-error.js'
+import { explore } from '../../lib/explore/runner/index.js'
+import { readWorkload } from '../../lib/explore/runner/steps.js'
 
 const object = (kind: string, name: string, more = {}) => ({ apiVersion: 'v1', kind, metadata: { name, ...more } })
 const text = (...objects: object[]): string => objects.map(one => JSON.stringify(one)).join('\n---\n')

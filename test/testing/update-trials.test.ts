@@ -1,9 +1,9 @@
 // Tests how the alarms of update plans are confirmed and grouped, with scripted runs instead of clusters.
 
 import t from 'tap'
-import { learn } from '../../lib/proof/explore/index.js'
-import { UpdateTrials } from '../../lib/testing/explore/updates/update-trials.js'
-import { Script } from '../proof/explore/scripted-run.js'
+import { learn } from '../../lib/explore/analysis/index.js'
+import { UpdateTrials } from '../../lib/explore/runner/updates/update-trials.js'
+import { Script } from '../explore/scripted-run.js'
 
 function runOf(created: string, updated?: object) {
   const script = new Script()

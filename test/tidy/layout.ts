@@ -23,9 +23,10 @@ const of = (district: string, names: string): string[] => names.match(/\S+/g)?.m
 
 /** From the bottom up. The rows of `layout` keep this order, so no import runs upward between districts. */
 export const districts: readonly string[] = [
-  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'plan', 'faults', 'proof', 'system', 'page'].map(name => `lib/${name}`),
+  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'topology', 'faults'].map(name => `lib/${name}`),
+  ...['junit', 'checkers', 'workloads', 'seed-search', 'chaos', 'user-actors', 'dashboard'].map(name => `lib/${name}`),
   'actors',
-  ...['simulation', 'cluster', 'testing'].map(name => `lib/${name}`),
+  ...['simulation', 'cluster', 'testing', 'explore'].map(name => `lib/${name}`),
   ...['lib', 'bin', 'build', 'examples', 'bench', 'test']
 ]
 
@@ -249,7 +250,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
 
-  'lib/plan': {
+  'lib/topology': {
     imports: [...base, ...of('kubernetes', 'gates names network')],
     types: [
       'lib/runtime/supervisor',
@@ -266,96 +267,112 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/faults/threads': { imports: [...base, 'lib/runtime/threads', 'lib/faults'], node: true },
 
-  'lib/proof/junit': { imports: ['lib/runtime/std'] },
-  'lib/proof/probe': {
+  'lib/junit': { imports: ['lib/runtime/std'] },
+  'lib/checkers': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
+  'lib/workloads': {
+    imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/checkers']
+  },
+  'lib/seed-search': { imports: [...base, 'lib/checkers', 'lib/workloads'], types: of('runtime', 'sim threads'), node: true },
+  'lib/chaos/probe': {
     imports: [...base, 'lib/io/dns', ...of('kubernetes', 'kinds proxy')],
     types: ['lib/io/sockets', 'lib/kubernetes/kubelet']
   },
-  'lib/proof/check': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
-  'lib/proof/workloads': {
-    imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check']
+  'lib/chaos/experiment': {
+    imports: [
+      ...of('runtime', 'std'),
+      ...of('kubernetes', 'gates object yaml health client'),
+      'lib/faults',
+      'lib/junit',
+      'lib/chaos/probe'
+    ],
+    types: ['lib/topology', 'lib/runtime/trace']
   },
-  'lib/proof/experiment': {
-    imports: [...of('runtime', 'std'), ...of('kubernetes', 'gates object yaml health client'), 'lib/faults', ...of('proof', 'junit probe')],
-    types: ['lib/plan', 'lib/runtime/trace']
-  },
-  'lib/proof/explore': {
-    imports: ['lib/runtime/std', 'lib/runtime/trace', 'lib/proof/junit', 'lib/kubernetes/object'],
-    types: ['lib/kubernetes/apiserver']
-  },
-  'lib/proof/search': { imports: [...base, ...of('proof', 'check workloads')], types: of('runtime', 'sim threads'), node: true },
-  'lib/proof/chaos-run': {
+  'lib/chaos/runner': {
     imports: [
       ...base,
       ...api,
       ...of('kubernetes', 'health client'),
       'lib/faults',
-      ...of('proof', 'junit probe check workloads experiment')
+      'lib/junit',
+      'lib/chaos/probe',
+      'lib/checkers',
+      'lib/workloads',
+      'lib/chaos/experiment'
     ],
     types: ['lib/runtime/trace'],
     node: true
   },
 
-  'lib/system/door': { imports: base },
-  'lib/system/steps': { imports: base, types: ['lib/runtime/sim', 'lib/faults/sim'] },
-  'lib/system': {
-    imports: [...base, 'lib/io/disk', 'lib/faults', 'lib/faults/sim', 'lib/proof/check', ...of('system', 'door steps')],
+  'lib/user-actors/entry-point': { imports: base },
+  'lib/user-actors/steps': { imports: base, types: ['lib/runtime/sim', 'lib/faults/sim'] },
+  'lib/user-actors': {
+    imports: [...base, 'lib/io/disk', 'lib/faults', 'lib/faults/sim', 'lib/checkers', ...of('user-actors', 'entry-point steps')],
     types: ['lib/runtime/sim']
   },
-  'lib/system/search': { imports: [...base, 'lib/faults', 'lib/system', 'lib/system/steps'], types: ['lib/runtime/sim'] },
-  'lib/system/controller': {
-    imports: [...base, ...of('kubernetes', 'object client'), 'lib/system'],
-    types: ['lib/kubernetes/controllers', 'lib/system/door']
+  'lib/user-actors/search': { imports: [...base, 'lib/faults', 'lib/user-actors', 'lib/user-actors/steps'], types: ['lib/runtime/sim'] },
+  'lib/user-actors/controller': {
+    imports: [...base, ...of('kubernetes', 'object client'), 'lib/user-actors'],
+    types: ['lib/kubernetes/controllers', 'lib/user-actors/entry-point']
   },
-  'lib/system/node': { imports: ['lib/runtime/std', 'lib/system'], packages: ['acorn', 'sucrase'], node: true },
-  'lib/system/threads': {
-    imports: [...base, 'lib/runtime/threads', 'lib/io/disk/node', 'lib/faults', 'lib/faults/threads', 'lib/system', 'lib/system/node'],
+  'lib/user-actors/node': { imports: ['lib/runtime/std', 'lib/user-actors'], packages: ['acorn', 'sucrase'], node: true },
+  'lib/user-actors/threads': {
+    imports: [
+      ...base,
+      'lib/runtime/threads',
+      'lib/io/disk/node',
+      'lib/faults',
+      'lib/faults/threads',
+      'lib/user-actors',
+      'lib/user-actors/node'
+    ],
     types: ['lib/runtime/trace'],
     node: true
   },
 
-  'lib/page/chronicle': { imports: [...of('runtime', 'std trace'), 'lib/store/storage'] },
-  'lib/page/actions': { imports: ['lib/faults', 'lib/kubernetes/names'] },
-  'lib/page/manifests': { imports: [...base, ...of('kubernetes', 'object client yaml'), 'lib/page/actions'] },
-  'lib/page/stream': { imports: ['lib/runtime/std', 'lib/runtime/trace'] },
-  'lib/page/live': {
+  'lib/dashboard/cluster-history': { imports: [...of('runtime', 'std trace'), 'lib/store/storage'] },
+  'lib/dashboard/actions': { imports: ['lib/faults', 'lib/kubernetes/names'] },
+  'lib/dashboard/manifests': { imports: [...base, ...of('kubernetes', 'object client yaml'), 'lib/dashboard/actions'] },
+  'lib/dashboard/stream': { imports: ['lib/runtime/std', 'lib/runtime/trace'] },
+  'lib/dashboard/live': {
     imports: [
       ...ports,
       'lib/runtime/trace',
       'lib/store/storage',
       ...of('kubernetes', 'object client apiserver'),
-      ...of('page', 'chronicle actions manifests stream')
+      ...of('dashboard', 'cluster-history actions manifests stream')
     ]
   },
-  'lib/page/playground': {
+  'lib/dashboard/playground': {
     imports: [
       ...base,
       ...of('runtime', 'trace sim'),
       'lib/faults',
       'lib/faults/sim',
-      'lib/system',
-      'lib/system/steps',
-      ...of('page', 'chronicle actions manifests')
+      'lib/user-actors',
+      'lib/user-actors/steps',
+      ...of('dashboard', 'cluster-history actions manifests')
     ],
-    types: ['lib/proof/experiment']
+    types: ['lib/chaos/experiment']
   },
-  'lib/page/views': {
+  'lib/dashboard/views': {
     imports: [
       'lib/runtime/std',
       ...of('runtime', 'std trace'),
       ...api,
       ...of('kubernetes', 'health scheduler'),
-      ...of('page', 'chronicle actions')
+      ...of('dashboard', 'cluster-history actions')
     ]
   },
   // Runs in browsers, which have promises and clocks, and nothing of Node.
-  'lib/page/web': {
+  'lib/dashboard/web': {
     imports: [
       ...of('runtime', 'std trace'),
       'lib/faults',
-      ...of('proof', 'probe workloads experiment'),
-      'lib/system',
-      ...of('page', 'chronicle actions stream playground views')
+      'lib/chaos/probe',
+      'lib/workloads',
+      'lib/chaos/experiment',
+      'lib/user-actors',
+      ...of('dashboard', 'cluster-history actions stream playground views')
     ],
     packages: ['preact', '@preact/signals', '@xterm/xterm', '@xterm/addon-fit', 'msgpackr', 'yaml'],
     node: true
@@ -368,12 +385,12 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy fabric'),
       ...of('containers', 'runtime pod-network runc shell program module images stand-in node-runtimes'),
-      'lib/proof/probe',
-      'lib/system/controller',
-      'lib/page/live',
-      'lib/plan'
+      'lib/chaos/probe',
+      'lib/user-actors/controller',
+      'lib/dashboard/live',
+      'lib/topology'
     ],
-    types: ['lib/system', 'lib/runtime/trace']
+    types: ['lib/user-actors', 'lib/runtime/trace']
   },
   'lib/simulation/experiment': {
     imports: [
@@ -381,9 +398,10 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('kubernetes', 'gates health client kubelet'),
       'lib/faults',
       'lib/faults/sim',
-      ...of('proof', 'probe experiment'),
-      'lib/page/chronicle',
-      'lib/plan'
+      'lib/chaos/probe',
+      'lib/chaos/experiment',
+      'lib/dashboard/cluster-history',
+      'lib/topology'
     ],
     types: ['lib/runtime/trace', ...of('kubernetes', 'object kinds')]
   },
@@ -393,11 +411,13 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('kubernetes', 'gates health client controllers'),
       'lib/io/resources/node',
       'lib/faults/sim',
-      ...of('proof', 'probe workloads experiment'),
-      'lib/system',
-      ...of('system', 'steps search'),
-      'lib/page/chronicle',
-      'lib/plan',
+      'lib/chaos/probe',
+      'lib/workloads',
+      'lib/chaos/experiment',
+      'lib/user-actors',
+      ...of('user-actors', 'steps search'),
+      'lib/dashboard/cluster-history',
+      'lib/topology',
       'lib/simulation/experiment',
       'actors'
     ],
@@ -409,10 +429,11 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       'lib/runtime/trace',
       'lib/kubernetes/controllers',
-      ...of('proof', 'workloads experiment'),
-      'lib/system',
-      ...of('page', 'chronicle playground'),
-      'lib/plan',
+      'lib/workloads',
+      'lib/chaos/experiment',
+      'lib/user-actors',
+      ...of('dashboard', 'cluster-history playground'),
+      'lib/topology',
       'lib/simulation/experiment',
       'actors'
     ],
@@ -434,14 +455,16 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('containers', 'registry program pod-network/node runtime/node runc/node shell/node program/node module/node'),
       'lib/faults',
       'lib/faults/threads',
-      ...of('proof', 'probe experiment chaos-run'),
-      'lib/plan'
+      'lib/chaos/probe',
+      'lib/chaos/experiment',
+      'lib/chaos/runner',
+      'lib/topology'
     ],
     types: [
       'lib/runtime/trace',
       'lib/store/storage',
       ...of('kubernetes', 'kinds client apiserver kubelet proxy'),
-      'lib/system/door',
+      'lib/user-actors/entry-point',
       'actors'
     ],
     parts:
@@ -461,16 +484,33 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/kubernetes/object',
       'lib/kubernetes/yaml',
       'lib/faults',
-      ...of('proof', 'check explore'),
-      'lib/plan',
+      'lib/checkers',
+      'lib/topology',
       'lib/cluster'
+    ],
+    types: ['lib/kubernetes/apiserver'],
+    node: true
+  },
+  'lib/explore/analysis': {
+    imports: ['lib/runtime/std', 'lib/runtime/trace', 'lib/junit', 'lib/kubernetes/object'],
+    types: ['lib/kubernetes/apiserver']
+  },
+  'lib/explore/runner': {
+    imports: [
+      'lib/runtime/std',
+      'lib/io/control/node',
+      ...of('kubernetes', 'object yaml'),
+      'lib/checkers',
+      'lib/cluster',
+      'lib/testing',
+      'lib/explore/analysis'
     ],
     types: ['lib/kubernetes/apiserver'],
     node: true
   },
   // What programs import.
   lib: {
-    imports: ['lib/runtime/threads', 'lib/io/control/node', 'lib/faults/threads', 'lib/cluster', 'lib/testing'],
+    imports: ['lib/runtime/threads', 'lib/io/control/node', 'lib/faults/threads', 'lib/cluster', 'lib/testing', 'lib/explore/runner'],
     types: ['lib/kubernetes/scheduler', 'lib/faults'],
     node: true
   },
@@ -483,15 +523,23 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/io/namespace/node',
       ...of('containers', 'images registry image-store image-store/node'),
       'lib/faults',
-      ...of('proof', 'junit probe check workloads experiment explore search chaos-run'),
-      'lib/system',
-      ...of('system', 'node controller threads steps search'),
-      ...of('page', 'chronicle stream playground views'),
-      'lib/plan',
+      'lib/junit',
+      'lib/chaos/probe',
+      'lib/checkers',
+      'lib/workloads',
+      'lib/chaos/experiment',
+      'lib/explore/analysis',
+      'lib/seed-search',
+      'lib/chaos/runner',
+      'lib/user-actors',
+      ...of('user-actors', 'node controller threads steps search'),
+      ...of('dashboard', 'cluster-history stream playground views'),
+      'lib/topology',
       'lib/simulation/node',
       'lib/cluster/namespaces',
       'lib/cluster',
-      'lib/testing'
+      'lib/testing',
+      'lib/explore/runner'
     ],
     types: ['lib/store/member', 'lib/kubernetes/proxy'],
     packages: ['commander'],
@@ -504,9 +552,9 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...api,
       ...of('kubernetes', 'openapi controllers'),
       'lib/faults',
-      'lib/system/door',
-      ...of('page', 'playground views'),
-      'lib/plan',
+      'lib/user-actors/entry-point',
+      ...of('dashboard', 'playground views'),
+      'lib/topology',
       'actors',
       'lib/cluster',
       'lib/testing'
@@ -525,7 +573,6 @@ export const otherDoors: Readonly<Record<string, { readonly files: readonly stri
     files: ['roster', 'supervisor'],
     reason: 'actors are loaded by name through the roster; a user’s system needs only the supervisor'
   },
-  'lib/testing': { files: ['index', 'explore/index'], reason: 'only who explores loads what explores' },
   'lib/runtime/threads': {
     files: ['index', 'seed-pool', 'links/codec'],
     reason: 'what runs seeds loads piscina, which nobody else is to load, and of the rest only the codec'
@@ -536,7 +583,7 @@ export const otherDoors: Readonly<Record<string, { readonly files: readonly stri
       .map(folder => [folder, { files: ['index', 'port'], reason: 'the real form of a port is loaded alone, when an actor needs it' }])
   ),
   bin: { files: [], reason: 'nobody imports a command' },
-  'lib/page/web': { files: [], reason: 'nobody imports the page: it is bundled for browsers' },
+  'lib/dashboard/web': { files: [], reason: 'nobody imports the page: it is bundled for browsers' },
   'lib/simulation/web': { files: [], reason: 'nobody imports a worker: it is bundled for browsers' },
   build: {
     files: ['debian', 'images/registry', 'kubectl-layer', 'lab/index'],
@@ -577,7 +624,7 @@ export interface Exception {
 
 export const bannedExceptions: readonly Exception[] = [
   {
-    file: 'lib/system/globals.ts',
+    file: 'lib/user-actors/globals.ts',
     words: ['Date', 'globalThis'],
     reason: 'it makes the stand-ins that a user’s code gets for them'
   },

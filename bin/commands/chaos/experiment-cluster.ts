@@ -2,16 +2,16 @@
 
 import * as path from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { type ClusterOptionName, type Experiment, ExperimentError, problemAt } from '../../../lib/chaos/experiment/index.js'
+import type { Target } from '../../../lib/chaos/runner/index.js'
 import type { ClusterOptions } from '../../../lib/cluster/index.js'
-import { defaultShape } from '../../../lib/plan/index.js'
-import type { Target } from '../../../lib/proof/chaos-run/index.js'
-import { type ClusterOptionName, type Experiment, ExperimentError, problemAt } from '../../../lib/proof/experiment/index.js'
 import { type StartOptions, startCluster } from '../../../lib/testing/index.js'
+import { defaultShape } from '../../../lib/topology/index.js'
 import { failureText } from '../../output.js'
 import { readStartOptions } from '../up/start-options.js'
 import { startTarget, targetAt } from './target.js'
 
-/** This fails to compile if an option of `startCluster` has no row in lib/proof/experiment/cluster-options.ts. */
+/** This fails to compile if an option of `startCluster` has no row in lib/chaos/experiment/cluster-options.ts. */
 type FileOptions<Names extends ClusterOptionName = keyof StartOptions> = Pick<StartOptions, Names & keyof StartOptions>
 
 /** Throws an ExperimentError if the options are invalid. */

@@ -2,8 +2,6 @@
 
 import { statSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
-import { advance } from '../../../lib/cluster/index.js'
-import { runOnThreads } from '../../../lib/proof/chaos-run/index.js'
 import {
   type Experiment,
   ExperimentError,
@@ -17,7 +15,9 @@ import {
   refuseUnsimulated,
   reportLines,
   seedDefault
-} from '../../../lib/proof/experiment/index.js'
+} from '../../../lib/chaos/experiment/index.js'
+import { runOnThreads } from '../../../lib/chaos/runner/index.js'
+import { advance } from '../../../lib/cluster/index.js'
 import { loadSimulatedExperiment } from '../../../lib/simulation/node/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { Interruption } from '../../interruption.js'

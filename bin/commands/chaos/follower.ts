@@ -3,8 +3,8 @@
 
 import { get, type IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Lag, lagMsMax, StreamReader } from '../../../lib/page/stream/index.js'
-import { Aftermath } from '../../../lib/page/views/index.js'
+import { Lag, lagMsMax, StreamReader } from '../../../lib/dashboard/stream/index.js'
+import { Aftermath } from '../../../lib/dashboard/views/index.js'
 import { lagLine } from '../../format/story.js'
 
 const retryMs = 200

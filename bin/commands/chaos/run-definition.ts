@@ -1,9 +1,9 @@
 // Defines the options of `kabuki chaos run`.
 
 import { type Command, InvalidArgumentError } from 'commander'
+import { readProbeFlag } from '../../../lib/chaos/experiment/index.js'
+import { type LiveProbe, liveFaultKinds } from '../../../lib/chaos/runner/index.js'
 import { catalogueNamesOf, readFaultNames } from '../../../lib/faults/index.js'
-import { type LiveProbe, liveFaultKinds } from '../../../lib/proof/chaos-run/index.js'
-import { readProbeFlag } from '../../../lib/proof/experiment/index.js'
 import { count, dataDir, filePath, length, output } from '../../arguments.js'
 import type { ExperimentOptions } from './experiment.js'
 import { type ChaosRunOptions, chaosRun } from './run.js'

@@ -2,10 +2,10 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
+import { probeLines } from '../../../lib/chaos/probe/index.js'
+import { type LiveProbe, LiveRun, type Round } from '../../../lib/chaos/runner/index.js'
+import { countViolations, encodeApiHistory, historyRecords, violationPage } from '../../../lib/checkers/index.js'
 import { warningLine } from '../../../lib/faults/index.js'
-import { type LiveProbe, LiveRun, type Round } from '../../../lib/proof/chaos-run/index.js'
-import { countViolations, encodeApiHistory, historyRecords, violationPage } from '../../../lib/proof/check/index.js'
-import { probeLines } from '../../../lib/proof/probe/index.js'
 import { folded, formatDuration } from '../../../lib/runtime/std/index.js'
 import { table } from '../../format/table.js'
 import { writeTrace } from '../../format/trace-file.js'

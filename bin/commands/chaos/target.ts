@@ -1,8 +1,8 @@
 // Finds or starts the cluster that `kabuki chaos run` injects faults into.
 
+import type { Target } from '../../../lib/chaos/runner/index.js'
 import { answerControl, Cluster, type ClusterOptions } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
-import type { Target } from '../../../lib/proof/chaos-run/index.js'
 import { writeError } from '../../output.js'
 
 const controlTimeoutMs = 60_000 // Advancing the clock can be slow.

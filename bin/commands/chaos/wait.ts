@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FirstWrite } from '../../../lib/cluster/index.js'
+import { lagMsMax } from '../../../lib/dashboard/stream/index.js'
+import { type FaultAccount, isSettled } from '../../../lib/dashboard/views/index.js'
 import type { Fault, FaultList, Injected } from '../../../lib/faults/index.js'
-import { lagMsMax } from '../../../lib/page/stream/index.js'
-import { type FaultAccount, isSettled } from '../../../lib/page/views/index.js'
 import { milestoneLines, StoryLines, storyJson, verdictLines } from '../../format/story.js'
 import { Interruption } from '../../interruption.js'
 import { foldedOnTerminal } from '../../output.js'

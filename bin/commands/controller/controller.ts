@@ -1,9 +1,9 @@
 // `kabuki controller add` and `remove`. The file is compiled and checked here; the cluster receives the code and never reads the file.
 
 import type { ControllerChanged, NewController } from '../../../lib/cluster/index.js'
-import { checkedController } from '../../../lib/system/controller/index.js'
-import { Instance } from '../../../lib/system/index.js'
-import { compile, importCompiled } from '../../../lib/system/node/index.js'
+import { checkedController } from '../../../lib/user-actors/controller/index.js'
+import { Instance } from '../../../lib/user-actors/index.js'
+import { compile, importCompiled } from '../../../lib/user-actors/node/index.js'
 import { type CommandOptions, call, print } from '../call.js'
 
 const timeoutMs = 120_000

@@ -1,8 +1,8 @@
 // Defines the options of `kabuki explore`.
 
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { jobsMax } from '../../../lib/explore/runner/index.js'
 import { getOwn } from '../../../lib/runtime/std/index.js'
-import { jobsMax } from '../../../lib/testing/explore/index.js'
 import { advanceMsMax, count, duration, filePath, kubernetesVersion, output, timerMsMax } from '../../arguments.js'
 import { type ExploreFlags, exitCodes, runExploration } from './explore.js'
 

@@ -1,7 +1,7 @@
 // Prints the progress of `kabuki explore` on stderr: one status line, with findings and notices above it as they arrive.
 
+import type { Progress as Event } from '../../../lib/explore/runner/index.js'
 import { counted, folded, formatDuration, printableLine } from '../../../lib/runtime/std/index.js'
-import type { Progress as Event } from '../../../lib/testing/explore/index.js'
 import { writeError } from '../../output.js'
 import { Progress } from '../../progress.js'
 

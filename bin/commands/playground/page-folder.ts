@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import { pipeline, Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { constants, createBrotliCompress, createGzip } from 'node:zlib'
-import { compiledName } from '../../../lib/system/index.js'
+import { compiledName } from '../../../lib/user-actors/index.js'
 
 export type Content = { readonly file: string } | { readonly text: string }
 

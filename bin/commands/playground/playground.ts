@@ -2,7 +2,7 @@
 
 import * as path from 'node:path'
 import { freePort } from '../../../lib/cluster/index.js'
-import { readLink } from '../../../lib/page/playground/index.js'
+import { readLink } from '../../../lib/dashboard/playground/index.js'
 import { openBrowser } from '../../browser.js'
 import { Interruption } from '../../interruption.js'
 import { write } from '../../output.js'

@@ -1,8 +1,8 @@
 // Builds the playground for a user's system, with the compiled system as one of its files.
 
-import { readLink } from '../../../lib/page/playground/index.js'
-import { compiledName, faultRefusal, loadSystem } from '../../../lib/system/index.js'
-import { compile, importCompiled } from '../../../lib/system/node/index.js'
+import { readLink } from '../../../lib/dashboard/playground/index.js'
+import { compiledName, faultRefusal, loadSystem } from '../../../lib/user-actors/index.js'
+import { compile, importCompiled } from '../../../lib/user-actors/node/index.js'
 import { failureText } from '../../output.js'
 import { builtPage, type Content } from './page-folder.js'
 

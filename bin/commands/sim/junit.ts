@@ -1,9 +1,9 @@
 // Writes the report of `kabuki sim --junit`. Each seed is a test case, and each one that does not pass has the command that repeats it.
 
 import { writeFileSync } from 'node:fs'
-import { junitXml, type TestCase } from '../../../lib/proof/junit/index.js'
-import { type Found, type LotFound, rareText } from '../../../lib/proof/search/index.js'
-import type { Case, Judged } from '../../../lib/proof/workloads/index.js'
+import { junitXml, type TestCase } from '../../../lib/junit/index.js'
+import { type Found, type LotFound, rareText } from '../../../lib/seed-search/index.js'
+import type { Case, Judged } from '../../../lib/workloads/index.js'
 import { emptyJunitFile } from '../../format/junit-file.js'
 import { asStarted, failureText } from '../../output.js'
 import type { Told } from './summary.js'

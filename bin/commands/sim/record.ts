@@ -4,9 +4,9 @@ import { execFileSync } from 'node:child_process'
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { arch, cpus } from 'node:os'
 import * as path from 'node:path'
-import { brokenOf, type Found, isSound, rareText } from '../../../lib/proof/search/index.js'
-import { commandOf, isFailing } from '../../../lib/proof/workloads/index.js'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
+import { brokenOf, type Found, isSound, rareText } from '../../../lib/seed-search/index.js'
+import { commandOf, isFailing } from '../../../lib/workloads/index.js'
 import { exercised, ratioOf, type Told } from './summary.js'
 
 const head = `# Search record

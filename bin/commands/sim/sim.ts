@@ -4,6 +4,8 @@ import { accessSync, constants } from 'node:fs'
 import { cpus } from 'node:os'
 import * as path from 'node:path'
 import { readFaultNames } from '../../../lib/faults/index.js'
+import { formatDuration, getOwn } from '../../../lib/runtime/std/index.js'
+import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import {
   type Done,
   type Failing,
@@ -15,7 +17,8 @@ import {
   search,
   shrunk,
   writeFailure
-} from '../../../lib/proof/search/index.js'
+} from '../../../lib/seed-search/index.js'
+import { seedPoolUrl, seedsUrlOf } from '../../../lib/simulation/node/index.js'
 import {
   commandOf,
   isFailing,
@@ -24,10 +27,7 @@ import {
   type RunOptions,
   type WorkloadName,
   workloads
-} from '../../../lib/proof/workloads/index.js'
-import { formatDuration, getOwn } from '../../../lib/runtime/std/index.js'
-import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
-import { seedPoolUrl, seedsUrlOf } from '../../../lib/simulation/node/index.js'
+} from '../../../lib/workloads/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { write } from '../../output.js'
 import { Progress } from '../../progress.js'

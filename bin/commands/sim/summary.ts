@@ -1,11 +1,11 @@
 // Formats the results of a search of built-in workloads as text.
 
+import { countViolations } from '../../../lib/checkers/index.js'
 import { shellWord } from '../../../lib/cluster/index.js'
-import { linkText } from '../../../lib/page/playground/index.js'
-import { countViolations } from '../../../lib/proof/check/index.js'
-import { brokenOf, type Found, isSound, type LotFound, rareText, type Shrunk, shareOf } from '../../../lib/proof/search/index.js'
-import { type Case, commandOf, isFailing, type SeedAnswer, type WorkloadName, workloads } from '../../../lib/proof/workloads/index.js'
+import { linkText } from '../../../lib/dashboard/playground/index.js'
 import { firstLines, formatDuration, listed } from '../../../lib/runtime/std/index.js'
+import { brokenOf, type Found, isSound, type LotFound, rareText, type Shrunk, shareOf } from '../../../lib/seed-search/index.js'
+import { type Case, commandOf, isFailing, type SeedAnswer, type WorkloadName, workloads } from '../../../lib/workloads/index.js'
 import { table } from '../../format/table.js'
 
 const strikesShownMax = 40

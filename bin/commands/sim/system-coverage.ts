@@ -1,7 +1,7 @@
 // Says what a search of a user's system covered, so that a pass is not taken for a proof.
 
 import { counted, firstNames, folded, formatDuration } from '../../../lib/runtime/std/index.js'
-import type { UnusedHandlers } from '../../../lib/system/search/index.js'
+import type { UnusedHandlers } from '../../../lib/user-actors/search/index.js'
 import type { Searched } from './system-search.js'
 
 export interface Coverage {

@@ -2,14 +2,14 @@
 //
 // A blunt bug is thus reported with the seeds that find it, and a subtle one without waiting for all seeds.
 
-import { type Done, type Lot, searchAny } from '../../../lib/proof/search/index.js'
-import type { Case } from '../../../lib/proof/workloads/index.js'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import type { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
+import { type Done, type Lot, searchAny } from '../../../lib/seed-search/index.js'
 import { type GuidedResult, guidedSearch, type SystemAnswer, shrinkSteps, stagedRunner } from '../../../lib/simulation/node/index.js'
-import { type LoadedSystem, rulesKept } from '../../../lib/system/index.js'
-import { boundsOf, type Failing } from '../../../lib/system/search/index.js'
-import { stepsText } from '../../../lib/system/steps/index.js'
+import { type LoadedSystem, rulesKept } from '../../../lib/user-actors/index.js'
+import { boundsOf, type Failing } from '../../../lib/user-actors/search/index.js'
+import { stepsText } from '../../../lib/user-actors/steps/index.js'
+import type { Case } from '../../../lib/workloads/index.js'
 import type { Progress } from '../../progress.js'
 import { commandsOf, type SystemFound, type SystemTold } from './system-summary.js'
 

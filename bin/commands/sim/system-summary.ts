@@ -1,12 +1,12 @@
 // Formats the results of a search of a user's system as text.
 
 import { shellWord } from '../../../lib/cluster/index.js'
-import { linkText } from '../../../lib/page/playground/index.js'
-import { type Found, isSound, type LotFound } from '../../../lib/proof/search/index.js'
-import { type Case, flagsOf, isFailing } from '../../../lib/proof/workloads/index.js'
+import { linkText } from '../../../lib/dashboard/playground/index.js'
 import { counted, formatDuration } from '../../../lib/runtime/std/index.js'
+import { type Found, isSound, type LotFound } from '../../../lib/seed-search/index.js'
 import type { SystemAnswer } from '../../../lib/simulation/node/index.js'
-import { rulesKept } from '../../../lib/system/index.js'
+import { rulesKept } from '../../../lib/user-actors/index.js'
+import { type Case, flagsOf, isFailing } from '../../../lib/workloads/index.js'
 import { failureLines, type Logged, storyLines } from '../../format/system-failure.js'
 import { asStarted } from '../../output.js'
 import { seedsText, type Told } from './summary.js'

@@ -1,7 +1,7 @@
 // `kabuki status` shows leaders, problems and what runs where. With --all it shows every thread and actor.
 
+import { ObjectReader } from '../../../lib/chaos/runner/index.js'
 import type { ClusterStatus } from '../../../lib/kubernetes/health/index.js'
-import { ObjectReader } from '../../../lib/proof/chaos-run/index.js'
 import { renderOverview } from '../../format/overview.js'
 import { renderStatus } from '../../format/status.js'
 import { type CommandOptions, call, print } from '../call.js'

@@ -2,10 +2,10 @@
 // and then one line per event. As JSON it prints the status on one line after each change.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { ObjectReader } from '../../../lib/chaos/runner/index.js'
 import { clusterStops } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
 import type { ClusterStatus, JudgedStatus } from '../../../lib/kubernetes/health/index.js'
-import { ObjectReader } from '../../../lib/proof/chaos-run/index.js'
 import { fitted, printable } from '../../../lib/runtime/std/index.js'
 import { changesBetween } from '../../format/changes.js'
 import { renderOverview } from '../../format/overview.js'

@@ -1,7 +1,7 @@
 // Reads the options that make a real etcd the cluster's store. They have kube-apiserver's names.
 
 import { InvalidArgumentError } from 'commander'
-import type { ClusterShape } from '../../../lib/plan/index.js'
+import type { ClusterShape } from '../../../lib/topology/index.js'
 import { textOf } from '../../settings/file-text.js'
 
 export interface EtcdOptions {

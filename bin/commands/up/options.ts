@@ -6,7 +6,7 @@ import { type ClusterOptions, checkMounts, versionToStart } from '../../../lib/c
 import { cacheBytesMaxOf } from '../../../lib/containers/image-store/index.js'
 import type { KubernetesVersion, Switches } from '../../../lib/kubernetes/gates/index.js'
 import type { ProxyMode } from '../../../lib/kubernetes/proxy/index.js'
-import { nodesMax } from '../../../lib/plan/index.js'
+import { nodesMax } from '../../../lib/topology/index.js'
 import { settingFlags } from '../../settings/flags.js'
 import { settingsOf } from '../../settings/settings.js'
 import { tokensOf } from '../../settings/token-file.js'

@@ -3,8 +3,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { answerControl, type Cluster, type FirstWrite, type LoggedAction } from '../../../lib/cluster/index.js'
+import { isSettled } from '../../../lib/dashboard/views/index.js'
 import type { FaultList } from '../../../lib/faults/index.js'
-import { isSettled } from '../../../lib/page/views/index.js'
 import { milestoneLines, StoryLines, verdictLines } from '../../format/story.js'
 import { Follower } from '../chaos/follower.js'
 

@@ -3,7 +3,7 @@
 import * as path from 'node:path'
 import { kabukiCommand, shellWord } from '../../../lib/cluster/index.js'
 import { latestVersion } from '../../../lib/kubernetes/gates/index.js'
-import { control } from '../../../lib/plan/index.js'
+import { control } from '../../../lib/topology/index.js'
 
 export interface Where {
   readonly kubernetesVersion: string

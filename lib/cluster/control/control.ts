@@ -1,9 +1,9 @@
 // Dispatches the requests that arrive on a cluster's control socket.
 
+import type { Probe } from '../../chaos/probe/index.js'
 import type { Wanted } from '../../faults/index.js'
 import type { ControlRequest } from '../../io/control/node/index.js'
 import type { OwnRequest } from '../../kubernetes/apiserver/index.js'
-import type { Probe } from '../../proof/probe/index.js'
 import { scaleMax } from '../../runtime/threads/index.js'
 import { clusterPid } from '../namespaces/index.js'
 import type { Objects } from '../objects/objects.js'

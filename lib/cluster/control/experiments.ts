@@ -1,9 +1,9 @@
 // Runs the experiments that the dashboard starts, one at a time. They run in the main thread, so they finish and heal their faults even if
 // the browser tab is closed or the dashboard's server dies.
 
-import { defaultShape } from '../../plan/index.js'
-import { runOnThreads } from '../../proof/chaos-run/index.js'
-import { asGuest, type Progress, type Report, readGiven, refusedReport, seedDefault } from '../../proof/experiment/index.js'
+import { asGuest, type Progress, type Report, readGiven, refusedReport, seedDefault } from '../../chaos/experiment/index.js'
+import { runOnThreads } from '../../chaos/runner/index.js'
+import { defaultShape } from '../../topology/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import { advance } from './advance.js'
 

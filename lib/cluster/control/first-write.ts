@@ -5,9 +5,9 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Connection, credentialsOf, toolHeaders } from '../../chaos/runner/index.js'
 import { concernsWrites, writeDelayMs } from '../../faults/index.js'
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
-import { Connection, credentialsOf, toolHeaders } from '../../proof/chaos-run/index.js'
 import type { ActionRecord } from '../../runtime/trace/index.js'
 import { secondsText } from '../api.js'
 import type { ClusterInfo } from '../cluster-info.js'

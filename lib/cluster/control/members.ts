@@ -1,7 +1,7 @@
 // Handles `kabuki member keys`, `list` and `remove`.
 
 import { memberOf } from '../../kubernetes/names/index.js'
-import { workerIndex } from '../../plan/index.js'
+import { workerIndex } from '../../topology/index.js'
 import { answered, askApi } from '../api.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import type { Membership } from '../members/membership.js'

@@ -12,7 +12,7 @@ import {
   worker,
   workerIndex,
   zoneLabel
-} from '../../plan/index.js'
+} from '../../topology/index.js'
 import { answered, askApi, secondsText } from '../api.js'
 import type { ClusterActors } from '../cluster-info.js'
 import type { ChangeableCluster } from './machines.js'

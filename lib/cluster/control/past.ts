@@ -1,9 +1,9 @@
 // Returns the changes in the store since a revision. Objects are passed on as text, without being parsed.
 
 import type { ServerProtocol } from '../../kubernetes/apiserver/index.js'
-import { control } from '../../plan/index.js'
 import { ask, type Flow, open, type Ref } from '../../runtime/actor/index.js'
 import type { StoreEvent, StoreRef } from '../../store/storage/index.js'
+import { control } from '../../topology/index.js'
 import type { ClusterInfo } from '../cluster-info.js'
 import type { Remembered } from './reset.js'
 import { storesOf } from './store-members.js'

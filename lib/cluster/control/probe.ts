@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ProberArgs, ProberProtocol, SupervisorProtocol } from '../../../actors/roster.js'
+import { type CallerNode, chooseCaller, failure, type Probe, type ProbeAnswer, probeTimeoutMs } from '../../chaos/probe/index.js'
 import { probeClientByte } from '../../io/sockets/index.js'
 import { addressIn } from '../../kubernetes/network/index.js'
-import { type PlannedArgs, rootSupervisor } from '../../plan/index.js'
-import { type CallerNode, chooseCaller, failure, type Probe, type ProbeAnswer, probeTimeoutMs } from '../../proof/probe/index.js'
 import type { Outcome, Ref } from '../../runtime/actor/index.js'
+import { type PlannedArgs, rootSupervisor } from '../../topology/index.js'
 import type { ClusterWithFaults } from '../faults/driver.js'
 
 const prober = 'root/prober' as Ref<ProberProtocol>

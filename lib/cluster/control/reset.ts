@@ -4,11 +4,11 @@
 // left alone.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { NodeChanges } from '../../plan/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import { survey } from '../../runtime/threads/index.js'
 import type { StoreMemberProtocol } from '../../store/member/index.js'
 import type { StoreKeyValue, StoreOp, StoreRangeAnswer, StoreRef, StoreTxnAnswer } from '../../store/storage/index.js'
+import type { NodeChanges } from '../../topology/index.js'
 import type { Followers } from './followers.js'
 import type { History } from './history.js'
 import type { ChangeableCluster } from './machines.js'

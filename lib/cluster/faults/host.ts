@@ -14,9 +14,9 @@ import {
   type Wanted
 } from '../../faults/index.js'
 import { type Cast, type Imposers, runSteps, ThreadsHost } from '../../faults/threads/index.js'
-import type { MachinePlan } from '../../plan/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration, unreachable } from '../../runtime/std/index.js'
+import type { MachinePlan } from '../../topology/index.js'
 import type { ClusterActors, ClusterInfo } from '../cluster-info.js'
 import { wipeDisk } from '../data-dir.js'
 import { ApiRules } from './api-rules.js'

@@ -2,10 +2,10 @@
 
 import type { Conditions } from '../../faults/index.js'
 import { loopback, placeForeign, placeServers } from '../../io/network/index.js'
-import type { PlannedArgs } from '../../plan/index.js'
 import { type LinkCondition, machineOf } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import { networkFaultsOf } from '../../runtime/threads/index.js'
+import type { PlannedArgs } from '../../topology/index.js'
 import type { ClusterActors } from '../cluster-info.js'
 import type { Node } from './foreign-nodes.js'
 

@@ -2,8 +2,8 @@
 
 import { type Injector, podMatcher, type Topology } from '../../faults/index.js'
 import type { Bypass } from '../../io/sockets/index.js'
-import type { PlannedArgs } from '../../plan/index.js'
 import type { TrafficRule } from '../../runtime/actor/index.js'
+import type { PlannedArgs } from '../../topology/index.js'
 import type { ClusterActors } from '../cluster-info.js'
 
 export function setTraffic({ runtime, plan }: ClusterActors, rules: readonly TrafficRule[]): Promise<void> {

@@ -5,8 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MemberLine } from '../../kubernetes/health/index.js'
-import type { ClusterShape } from '../../plan/index.js'
 import type { EtcdStorageArgs } from '../../store/etcd-storage/index.js'
+import type { ClusterShape } from '../../topology/index.js'
 import { type ClusterOptions, keptInOf } from '../cluster-options.js'
 import { type ClusterFacts, readFacts, writeFacts } from '../data-dir.js'
 import type { Credentials } from '../pki/credentials.js'

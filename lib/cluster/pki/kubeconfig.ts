@@ -4,7 +4,7 @@ import { createPrivateKey } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Issued } from '../../io/crypto/node/x509/index.js'
-import type { ClusterShape } from '../../plan/index.js'
+import type { ClusterShape } from '../../topology/index.js'
 import type { Credentials } from './credentials.js'
 import { certifyClient, replace } from './pki.js'
 

@@ -4,9 +4,9 @@
 // the next node starts when one is ready. If none becomes ready for a while, some start anyway.
 
 import type { SupervisorProtocol } from '../../../actors/roster.js'
-import { type ClusterPlan, clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'
+import { type ClusterPlan, clusterSupervisor } from '../../topology/index.js'
 
 const parallelDeletesMax = 100
 const patienceMs = 10_000

@@ -3,9 +3,9 @@
 // A component either reports a `fatal` problem, or crashes repeatedly, and then its last error counts. A failing store member or scheduler
 // is not an obstacle while the others can run without it.
 
-import type { ChildSpec } from '../../plan/index.js'
 import type { Facts } from '../../runtime/actor/index.js'
 import { firstLines } from '../../runtime/std/index.js'
+import type { ChildSpec } from '../../topology/index.js'
 
 export type FactsOf = (address: string) => Facts | undefined
 

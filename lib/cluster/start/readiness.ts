@@ -2,8 +2,8 @@
 // nodes as with thousands.
 
 import { isOfOtherMember } from '../../kubernetes/names/index.js'
-import type { ChildSpec, ClusterPlan } from '../../plan/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
+import type { ChildSpec, ClusterPlan } from '../../topology/index.js'
 import type { FactsOf } from './obstacles.js'
 
 interface Need {

@@ -1,7 +1,7 @@
 // Waits until a cluster is ready, reports progress, and gives up as soon as the start is known to have failed.
 
-import type { MachinePlan } from '../../plan/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'
+import type { MachinePlan } from '../../topology/index.js'
 import { type FactsOf, type Obstacle, Obstacles } from './obstacles.js'
 import { Readiness } from './readiness.js'
 

@@ -2,16 +2,6 @@
 //
 // The same experiment and seed give the same run and the same report, with or without a trace.
 
-import type { Fault, FaultList, FaultRecord, Injected, Topology, Wanted } from '../../faults/index.js'
-import { podInfoOf, routeBetween } from '../../faults/index.js'
-import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'
-import { type ApiClient, failed, ok, type Result, statusError, type WatchEvent, watchEvents } from '../../kubernetes/client/index.js'
-import { defaultVersion, resourceOf } from '../../kubernetes/gates/index.js'
-import { healthOf } from '../../kubernetes/health/index.js'
-import { PodFaults } from '../../kubernetes/kubelet/index.js'
-import type { ApiObject } from '../../kubernetes/object/index.js'
-import { ObjectTeller } from '../../page/chronicle/index.js'
-import { defaultShape, plan, simulatedGround } from '../../plan/index.js'
 import {
   type ApiCall,
   type Experiment,
@@ -21,11 +11,21 @@ import {
   type Later,
   type Report,
   tickMs
-} from '../../proof/experiment/index.js'
-import { type Probe, type ProbeAnswer, SimulatedCalls, type SimulatedView } from '../../proof/probe/index.js'
+} from '../../chaos/experiment/index.js'
+import { type Probe, type ProbeAnswer, SimulatedCalls, type SimulatedView } from '../../chaos/probe/index.js'
+import { ObjectTeller } from '../../dashboard/cluster-history/index.js'
+import type { Fault, FaultList, FaultRecord, Injected, Topology, Wanted } from '../../faults/index.js'
+import { podInfoOf, routeBetween } from '../../faults/index.js'
+import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'
+import { type ApiClient, failed, ok, type Result, statusError, type WatchEvent, watchEvents } from '../../kubernetes/client/index.js'
+import { defaultVersion, resourceOf } from '../../kubernetes/gates/index.js'
+import { healthOf } from '../../kubernetes/health/index.js'
+import { PodFaults } from '../../kubernetes/kubelet/index.js'
+import type { ApiObject } from '../../kubernetes/object/index.js'
 import { type Flow, machineOf, outside } from '../../runtime/actor/index.js'
 import { seededRandom } from '../../runtime/std/index.js'
 import type { TracedObject, TraceRecord } from '../../runtime/trace/index.js'
+import { defaultShape, plan, simulatedGround } from '../../topology/index.js'
 
 export interface PlayOptions {
   readonly cast: Omit<SimulatedCast, 'machines'>

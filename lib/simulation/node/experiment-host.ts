@@ -1,7 +1,7 @@
 // Runs an experiment in the simulator for `kabuki chaos run --sim`.
 
 import { setImmediate as breathe } from 'node:timers/promises'
-import type { Experiment, Report } from '../../proof/experiment/index.js'
+import type { Experiment, Report } from '../../chaos/experiment/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { playExperiment } from '../experiment/index.js'
 import { cast } from './cluster-seed.js'

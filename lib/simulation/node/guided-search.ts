@@ -3,9 +3,9 @@
 // Guarantee: each plan is chosen after the result of the plan `lagRuns` before it, whichever thread ends first. So the search finds and
 // reports the same run on any number of cores.
 
-import type { RunOptions } from '../../proof/workloads/index.js'
 import type { SeedPool } from '../../runtime/threads/seed-pool.js'
-import { type Bounds, type Failing, failingOf, type Plan, Planner, type PlanResult, Shrinker } from '../../system/search/index.js'
+import { type Bounds, type Failing, failingOf, type Plan, Planner, type PlanResult, Shrinker } from '../../user-actors/search/index.js'
+import type { RunOptions } from '../../workloads/index.js'
 import type { Ran } from './system-seed.js'
 
 export interface GuidedSetting {

@@ -1,11 +1,11 @@
 // Runs one seed of a user's system in a thread pool. Its caller is a module generated from the user's file (see modules.ts).
 
 import { supervisorOf } from '../../../actors/supervisor.js'
-import type { Judged, RunListener, RunOptions } from '../../proof/workloads/index.js'
 import type { LogRecord } from '../../runtime/sim/index.js'
-import { type Compiled, type Failure, loadSystem, type Strike, simulate } from '../../system/index.js'
-import { type Plan, type PlanResult, planRunner } from '../../system/search/index.js'
-import { parseSteps, type StoryLine } from '../../system/steps/index.js'
+import { type Compiled, type Failure, loadSystem, type Strike, simulate } from '../../user-actors/index.js'
+import { type Plan, type PlanResult, planRunner } from '../../user-actors/search/index.js'
+import { parseSteps, type StoryLine } from '../../user-actors/steps/index.js'
+import type { Judged, RunListener, RunOptions } from '../../workloads/index.js'
 import { TurnWatchdog } from './turn-watchdog.js'
 
 export interface Ran {

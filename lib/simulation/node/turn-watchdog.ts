@@ -4,7 +4,7 @@
 
 import { createContext, Script } from 'node:vm'
 import type { World } from '../../runtime/sim/index.js'
-import { hungAfterMs, hungText } from '../../system/index.js'
+import { hungAfterMs, hungText } from '../../user-actors/index.js'
 
 /** The timeout starts anew so often, so that a long run is not taken for a long turn. */
 const sliceMs = 1_000

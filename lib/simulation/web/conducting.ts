@@ -1,6 +1,6 @@
 // Drives a conductor inside a worker: advances it frame by frame, and relays messages between it and the page.
 
-import { type Audience, type Conductor, type FromWorld, frameMs, type ToWorld, type WorkerScope } from '../../page/playground/index.js'
+import { type Audience, type Conductor, type FromWorld, frameMs, type ToWorld, type WorkerScope } from '../../dashboard/playground/index.js'
 
 export const scope = self as unknown as WorkerScope<ToWorld, FromWorld>
 

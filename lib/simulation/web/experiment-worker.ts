@@ -1,7 +1,7 @@
 // Runs `kabuki chaos run --sim` in a browser worker. The report and the trace hash are the same as in a terminal.
 
-import type { FromExperiment, ToExperiment, WorkerScope } from '../../page/playground/index.js'
-import { readGiven, refuseUnsimulated, seedDefault } from '../../proof/experiment/index.js'
+import { readGiven, refuseUnsimulated, seedDefault } from '../../chaos/experiment/index.js'
+import type { FromExperiment, ToExperiment, WorkerScope } from '../../dashboard/playground/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { playExperiment } from '../experiment/index.js'
 import { loadCast } from './world-cast.js'

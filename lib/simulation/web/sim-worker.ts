@@ -2,10 +2,10 @@
 
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
-import { ObjectTeller } from '../../page/chronicle/index.js'
-import type { FromWorld, SimLink, ToSim, WorkerScope } from '../../page/playground/index.js'
-import { type Casts, isFailing, isWorkload, perform, type SeedAnswer, type WorkloadName, workloads } from '../../proof/workloads/index.js'
+import { ObjectTeller } from '../../dashboard/cluster-history/index.js'
+import type { FromWorld, SimLink, ToSim, WorkerScope } from '../../dashboard/playground/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
+import { type Casts, isFailing, isWorkload, perform, type SeedAnswer, type WorkloadName, workloads } from '../../workloads/index.js'
 import { loadCast, machinesOf } from './world-cast.js'
 
 const scope = self as unknown as WorkerScope<ToSim, FromWorld>

@@ -1,8 +1,8 @@
 // The browser worker that simulates a user's system. The supervisor is the only built-in actor that it loads.
 
 import { supervisorOf } from '../../../actors/supervisor.js'
-import { Conductor, type Piece, SystemPlayground, type ToWorld } from '../../page/playground/index.js'
-import { type Compiled, compiledName, loadSystem } from '../../system/index.js'
+import { Conductor, type Piece, SystemPlayground, type ToWorld } from '../../dashboard/playground/index.js'
+import { type Compiled, compiledName, loadSystem } from '../../user-actors/index.js'
 import { audienceOf, fail, play, scope, take } from './conducting.js'
 
 /** The speed if the link names no time. It is slow enough to follow leases and timeouts of a few tenths of a second. */

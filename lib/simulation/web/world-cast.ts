@@ -1,7 +1,7 @@
 // Loads the actors for a simulated cluster in a browser. It uses the same plan and actors as `kabuki up`.
 
 import { find, load } from '../../../actors/roster.js'
-import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../plan/index.js'
+import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../topology/index.js'
 
 export const machinesOf = (shape: Partial<ClusterShape>) => plan({ ...defaultShape, ...shape }, simulatedGround).machines
 

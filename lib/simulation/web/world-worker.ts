@@ -12,7 +12,7 @@ import {
   playgroundShape,
   seedDefault,
   type ToWorld
-} from '../../page/playground/index.js'
+} from '../../dashboard/playground/index.js'
 import { audienceOf, fail, play, scope, take } from './conducting.js'
 import { loadCast, machinesOf } from './world-cast.js'
 
@@ -23,8 +23,8 @@ async function begin(piece: Piece): Promise<void> {
   const frames = isUsual ? (import.meta as unknown as { readonly opening: readonly Frame[] }).opening : []
   const recording = new Recording(frames)
   if (isUsual) await wanted
-  const [actors, { Conductor, playgroundsOf }] = await Promise.all([loadCast(), import('../../page/playground/index.js')]).finally(() =>
-    recording.stop()
+  const [actors, { Conductor, playgroundsOf }] = await Promise.all([loadCast(), import('../../dashboard/playground/index.js')]).finally(
+    () => recording.stop()
   )
   const cast = { ...actors, machines: machinesOf(playgroundShape) }
   let isKnown = false

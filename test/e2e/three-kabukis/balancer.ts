@@ -1,8 +1,8 @@
 // Balancer: a client of several API servers. Each request and each watch goes to one by chance, and none is sent twice.
 
+import { type ApiRequest, Connection, type Protocol } from '../../../lib/chaos/runner/connection.js'
+import type { Credentials } from '../../../lib/chaos/runner/credentials.js'
 import type { ApiError, Result } from '../../../lib/kubernetes/client/index.js'
-import { type ApiRequest, Connection, type Protocol } from '../../../lib/proof/chaos-run/connection.js'
-import type { Credentials } from '../../../lib/proof/chaos-run/credentials.js'
 
 /** A server that did not answer is left alone for so long: else its timeouts would be most of a run. */
 const avoidedMs = 5_000

@@ -1,7 +1,7 @@
 // Runs the testbed in the simulator. Its pods run no program, so the probes of experiments make their calls.
 
+import type { Experiment, Later } from '../../../lib/chaos/experiment/index.js'
 import type { Fault } from '../../../lib/faults/index.js'
-import type { Experiment, Later } from '../../../lib/proof/experiment/index.js'
 import { SimulatedHost } from '../../../lib/simulation/experiment/host.js'
 import { cast } from '../../../lib/simulation/node/cluster-seed.js'
 import { apiKeys, type Backend } from './testbed.js'

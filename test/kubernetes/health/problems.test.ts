@@ -3,7 +3,7 @@
 import t from 'tap'
 import { type Part, problemsOf } from '../../../lib/kubernetes/health/index.js'
 import type { TracedObject } from '../../../lib/runtime/trace/index.js'
-import { object } from '../../page/views/records.js'
+import { object } from '../../dashboard/views/records.js'
 
 const part = (address: string, state: Part['state'] = 'running', facts: Part['facts'] = {}, actor = address.split('/')[1] ?? ''): Part => ({
   address,

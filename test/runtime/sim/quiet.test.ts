@@ -4,10 +4,10 @@
 
 import t from 'tap'
 import { load } from '../../../actors/roster.js'
-import { perform, type WorkloadName, workloads } from '../../../lib/proof/workloads/index.js'
 import { cast, runSeed as clusterSeed } from '../../../lib/simulation/node/cluster-seed.js'
 import { runSeed as storeSeed } from '../../../lib/simulation/node/store-seed.js'
 import { wireCopy } from '../../../lib/simulation/node/wire-copy.js'
+import { perform, type WorkloadName, workloads } from '../../../lib/workloads/index.js'
 import { isLong } from '../../long.js'
 
 t.test('without faults every write is acknowledged, and the operations asked for come about', async t => {

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert'
 import t from 'tap'
-import { Model as CheckerModel } from '../../../lib/proof/check/index.js'
+import { Model as CheckerModel } from '../../../lib/checkers/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { toTxnCommand } from '../../../lib/store/member/index.js'
 import {

@@ -1,0 +1,96 @@
+// An experiment as validated plain data: a cluster, the steps to run, and what must hold (docs/reference/experiments.md).
+
+import type { Fault } from '../../faults/index.js'
+import type { ApiObject } from '../../kubernetes/object/index.js'
+import type { ClusterShape } from '../../topology/index.js'
+import type { Probe, percentiles } from '../probe/index.js'
+import type { Condition, ObjectName } from './condition.js'
+
+export interface Experiment {
+  readonly file: string
+  readonly question: string
+  readonly answer: string
+  readonly seed: number | undefined
+  /** If undefined, the experiment can run in any cluster, including a running one. */
+  readonly cluster: Shape | undefined
+  /** A note for the report, present if the experiment runs in an existing cluster despite `cluster` (guest.ts). */
+  readonly guestNote?: string
+  readonly manifests: readonly Manifest[]
+  readonly probes: readonly BoundProbe[]
+  readonly always: readonly Claim[]
+  readonly steps: readonly Step[]
+  readonly eventually: readonly (Claim & { readonly withinMs: number })[]
+  /** The line of the field at that path, or of the nearest enclosing field. */
+  lineOf(path: string): number
+}
+
+/** The options that the file gives. It can also have those of cluster-options.ts that only the command reads, such as `crds`. */
+export interface Shape extends Partial<ClusterShape> {
+  readonly seed?: number
+}
+
+/** An element of the file: its path, such as `steps[2].together[0]`, and its name in the report. */
+export interface Written {
+  readonly path: string
+  readonly name: string
+}
+
+export interface Manifest {
+  readonly path: string
+  readonly object: ApiObject
+}
+
+export interface Claim extends Written {
+  readonly condition: Condition
+}
+
+export interface Bounds {
+  readonly atLeast: number | undefined
+  readonly atMost: number | undefined
+}
+
+export interface BoundProbe extends Written {
+  readonly call: Probe | 'api/read' | 'api/write'
+  readonly everyMs: number
+  readonly timeoutMs: number
+  readonly latencyMs: readonly { readonly percentile: keyof typeof percentiles; readonly bounds: Bounds }[]
+  /** Shares, from 0 to 1. */
+  readonly answered: Bounds
+  readonly longestOutageMs: Bounds
+}
+
+export type Action =
+  | { readonly verb: 'fault'; readonly fault: Fault }
+  | { readonly verb: 'sleep'; readonly forMs: number }
+  | { readonly verb: 'wait'; readonly condition: Condition; readonly withinMs: number }
+  | { readonly verb: 'expect'; readonly condition: Condition; readonly forMs: number }
+  | { readonly verb: 'clock'; readonly byMs: number }
+  | { readonly verb: 'apply'; readonly manifests: readonly Manifest[] }
+  | { readonly verb: 'patch'; readonly object: ObjectName; readonly patch: object }
+  | { readonly verb: 'delete'; readonly object: ObjectName }
+  | { readonly verb: 'drain'; readonly node: string; readonly withinMs: number }
+  | { readonly verb: 'run'; readonly command: string; readonly exitCode: number; readonly withinMs: number }
+
+export type Single = Written & Action
+export type Step = Single | (Written & { readonly verb: 'together' | 'steps'; readonly steps: readonly Step[] })
+
+/** Without the groups around them, in the order of the file. */
+export const singlesOf = (steps: readonly Step[]): readonly Single[] =>
+  steps.flatMap(step => ('steps' in step ? singlesOf(step.steps) : [step]))
+
+/** The experiment cannot be run as it is written. Each line of the message is one problem, with its file, line and path. */
+export class ExperimentError extends Error {}
+
+export const problemAt = ({ file, lineOf }: Pick<Experiment, 'file' | 'lineOf'>, path: string, why: string): string =>
+  `${file}:${lineOf(path)}: ${path}: ${why}`
+
+/** Holds for the experiment and for each file of manifests. */
+export const fileBytesMax = 1 << 20
+export const stepsMax = 200
+export const depthMax = 4
+export const objectsMax = 1_000
+export const probesMax = 10
+/** Holds for `always` and for `eventually`. */
+export const claimsMax = 20
+export const durationMsMax = 3_600_000
+export const withinMsDefault = 60_000

@@ -1,0 +1,22 @@
+// Formats an experiment's report as JUnit XML, with one test case per check. Warnings are the suite's output.
+
+import { junitXml, type TestCase } from '../../junit/index.js'
+import type { Check, Report } from './report.js'
+
+export function junitOf({ file, question, tookMs, checks, warnings, errors }: Report): string {
+  const problem: TestCase = { attributes: { classname: file, name: 'the experiment runs' }, result: 'error', message: errors.join('\n') }
+  const output = warnings.map(warning => `warning: ${warning}`).join('\n')
+  return junitXml(
+    question || file,
+    tookMs,
+    [...checks.map(check => caseOf(check, file)), ...(errors.length === 0 ? [] : [problem])],
+    output
+  )
+}
+
+function caseOf({ group, name, line, result, tookMs, detail }: Check, file: string): TestCase {
+  // The line keeps equal steps apart.
+  const attributes = { classname: file, name: `${group}, line ${line}: ${name}`, file, line, time: tookMs / 1000 }
+  if (result === 'failed') return { attributes, result: 'failure', message: detail, text: `${file}:${line}: ${detail}` }
+  return result === 'passed' ? { attributes, result, text: detail } : { attributes, result }
+}

@@ -1,0 +1,250 @@
+// In a round, clients write and watch over HTTPS while faults are injected. Then the faults are healed, the cluster must converge, and the
+// history is checked. A long run consists of many rounds, each in its own namespace, which bounds memory use.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ApiRecorder, type ApiViolation, checkApi } from '../../checkers/index.js'
+import { type Resource, resourcePath, resources } from '../../kubernetes/client/index.js'
+import type { ApiList } from '../../kubernetes/object/index.js'
+import { firstLines, forkSeed, type Random, seededRandom } from '../../runtime/std/index.js'
+import { type ClusterState, missingOf, tierLabel, tiers, UserScript, WatchScript } from '../../workloads/index.js'
+import { Connection, type Protocol } from './connection.js'
+import type { Credentials } from './credentials.js'
+
+export interface RoundOptions {
+  readonly credentials: Credentials
+  readonly namespace: string
+  readonly seed: number
+  readonly nodes: number
+  readonly isStopped: () => boolean
+  /** Default: a connection to the server of `credentials`. */
+  readonly connect?: (protocol: Protocol) => Client
+}
+
+type Client = Pick<Connection, 'request' | 'watch' | 'close'>
+
+const users = 4
+const thinkMs = 40
+const pauseMs = 50
+const timeoutMs = 4_000
+const watchSecondsMax = 8
+const watchGraceMs = 5_000 // A watch that has not ended by itself so long after its time is ended.
+const recoveryMs = 120_000
+const catchUpMs = 30_000
+const removalMs = 60_000
+const pollMs = 250
+/** With so many the users of a round stop: what is kept of it stays below some hundred megabytes. */
+const operationsMax = 60_000
+
+export const convergence = 'once all faults have ended, the cluster becomes what was asked for'
+
+export class Round {
+  readonly recorder: ApiRecorder
+  readonly watchers: WatchScript[] = []
+  recoveredMs = 0
+  /** It ended with a time in which nothing failed. */
+  isQuiet = false
+  readonly #options: RoundOptions
+  readonly #random: Random
+  readonly #connections: Client[] = []
+  readonly #running: Promise<void>[] = []
+  #usersStop = false
+  #watchersStop = false
+
+  constructor(options: RoundOptions) {
+    const { namespace } = options
+    this.#options = options
+    this.#random = seededRandom(options.seed ^ 0x726f756e)
+    this.recorder = new ApiRecorder({
+      nowUs: () => Math.round(performance.now() * 1000),
+      written: [`configmaps/${namespace}/`],
+      lived: ['deployments', 'services'].map(resource => `${resource}/${namespace}/`)
+    })
+  }
+
+  get #isFull(): boolean {
+    return this.recorder.operations.length >= operationsMax
+  }
+
+  /** Makes the namespace, and lets users and watchers begin. */
+  async start(): Promise<void> {
+    const { namespace } = this.#options
+    const body = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
+    await this.#until('creating the namespace', catchUpMs, async () => {
+      const made = await this.#ask('POST', resourcePath(resources.namespaces), body)
+      return made.ok || made.error.reason === 'AlreadyExists' ? '' : `${made.error.reason} ${made.error.message}`
+    })
+    for (let at = 0; at < users; at++) this.#startUser(`user-${at}`, at % 2 === 0 ? 'HTTP/2' : 'HTTP/1.1')
+    const selector = { [tierLabel]: tiers[0] as string }
+    this.#startWatcher('config-maps', 'HTTP/2', resources.configMaps)
+    this.#startWatcher('tier', 'HTTP/1.1', resources.configMaps, selector)
+    this.#startWatcher('deployments', 'HTTP/1.1', resources.deployments)
+    this.#startWatcher('services', 'HTTP/2', resources.services)
+    this.#startWatcher('pods', 'HTTP/2', resources.pods)
+  }
+
+  /** After all was healed: what the cluster did not become in time, and what it broke. */
+  async verdict(): Promise<{ guarantee: string; excerpt: string }[]> {
+    this.#usersStop = true
+    const healedMs = performance.now()
+    const missing = await this.#until('waiting for the desired state', recoveryMs, () => this.#missing()).catch(
+      (error: Error) => error.message
+    )
+    this.recoveredMs = performance.now() - healedMs
+    this.isQuiet = missing === undefined && (await this.#caughtUp())
+    await this.#stop()
+    const violations: ApiViolation[] = [...checkApi(this.recorder, this.isQuiet)]
+    return missing === undefined ? violations : [{ guarantee: convergence, excerpt: missing }, ...violations]
+  }
+
+  /**
+   * Resolves when its namespace is gone; if the run is told to stop, as soon as nothing holds the namespace. Rejects with what is left.
+   * Users put finalizers on config maps, which nobody else would take off.
+   */
+  async remove(): Promise<void> {
+    await this.#stop()
+    const { namespace } = this.#options
+    const untilMs = performance.now() + removalMs
+    try {
+      for (; performance.now() < untilMs; await sleep(pollMs)) {
+        // Also after the deletion: a write that was in doubt may have come late.
+        if (!(await this.#release())) continue
+        const deleted = await this.#ask('DELETE', resourcePath(resources.namespaces, { name: namespace }))
+        if (!deleted.ok && deleted.error.code === 404) return
+        if (deleted.ok && this.#options.isStopped() && (await this.#release())) return
+      }
+      throw new Error(
+        `the namespace ${namespace} still exists after ${removalMs / 1000} s: \`kubectl describe namespace ${namespace}\` shows why`
+      )
+    } finally {
+      this.#asking?.close()
+    }
+  }
+
+  /** Whether no config map has a finalizer now. */
+  async #release(): Promise<boolean> {
+    const { namespace } = this.#options
+    const list = await this.#ask('GET', resourcePath(resources.configMaps, { namespace }))
+    if (!list.ok) return false
+    const held = (list.value as ApiList).items.filter(({ metadata }) => (metadata.finalizers ?? []).length > 0)
+    for (const { metadata } of held) {
+      const path = resourcePath(resources.configMaps, { namespace, name: metadata.name })
+      await this.#ask('PATCH', path, { metadata: { finalizers: null } }, 'application/merge-patch+json')
+    }
+    return held.length === 0
+  }
+
+  async #stop(): Promise<void> {
+    this.#usersStop = true
+    this.#watchersStop = true
+    for (const connection of this.#connections.splice(0)) connection.close()
+    await Promise.all(this.#running)
+  }
+
+  // Who takes part -------------------------------------------------------------------------------------
+
+  #startUser(name: string, protocol: Protocol): void {
+    const { namespace } = this.#options
+    const script = new UserScript({ name, namespace, random: this.#fork(), recorder: this.recorder, deploymentsMax: 1, replicasMax: 3 })
+    const connection = this.#connect(protocol)
+    const random = this.#fork()
+    const run = async (): Promise<void> => {
+      while (!this.#usersStop && !this.#isFull && !this.#options.isStopped()) {
+        await sleep(-Math.log(1 - random()) * thinkMs)
+        const call = script.next()
+        if (!script.answered(call, await connection.request(call, timeoutMs))) await sleep(pauseMs)
+      }
+    }
+    this.#running.push(run())
+  }
+
+  #startWatcher(client: string, protocol: Protocol, resource: Resource, selector?: Readonly<Record<string, string>>): void {
+    const { namespace } = this.#options
+    const options = { client, resource, namespace, selector, random: this.#fork(), recorder: this.recorder }
+    const script = new WatchScript({ ...options, timeoutSecondsMax: watchSecondsMax })
+    this.watchers.push(script)
+    const connection = this.#connect(protocol)
+    const run = async (): Promise<void> => {
+      while (!this.#watchersStop) {
+        const { kind, path } = script.next()
+        if (kind === 'list') script.listed(await connection.request({ method: 'GET', path }, timeoutMs))
+        else
+          script.ended(
+            await connection.watch(
+              path,
+              watchSecondsMax * 1000 + watchGraceMs,
+              line => !this.#watchersStop && script.told(JSON.parse(line))
+            )
+          )
+        await sleep(pauseMs)
+      }
+    }
+    this.#running.push(run())
+  }
+
+  #open(protocol: Protocol): Client {
+    return this.#options.connect?.(protocol) ?? new Connection(this.#options.credentials, protocol)
+  }
+
+  #connect(protocol: Protocol): Client {
+    const connection = this.#open(protocol)
+    this.#connections.push(connection)
+    return connection
+  }
+
+  #fork(): Random {
+    return seededRandom(forkSeed(this.#random))
+  }
+
+  // Liveness -------------------------------------------------------------------------------------------
+
+  async #missing(): Promise<string> {
+    const lists: Record<string, unknown> = {}
+    const { nodes, deployments, replicaSets, pods, services, endpoints, endpointSlices: slices } = resources
+    for (const [name, resource] of Object.entries({ nodes, deployments, replicaSets, pods, services, endpoints, slices })) {
+      const where = resource.namespaced ? { namespace: this.#options.namespace } : {}
+      const list = await this.#ask('GET', resourcePath(resource as Resource, where))
+      if (!list.ok) return `${name}: ${list.error.reason} ${list.error.message}`
+      lists[name] = (list.value as ApiList).items
+    }
+    const state = lists as unknown as ClusterState
+    // A pod that its kubelet evicted or shut down stays, to be looked at.
+    const living = state.pods.filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded')
+    return firstLines(missingOf({ ...state, pods: living }, this.#options.nodes), 20).join('\n')
+  }
+
+  /** Whether the watches have told all that anybody has seen; if not, the checkers say what they lack. */
+  async #caughtUp(): Promise<true> {
+    const newest = (prefix: string): number => {
+      let revision = 0
+      for (const { outcome } of this.recorder.operations) {
+        if (outcome?.kind === 'object' && outcome.state.key.startsWith(prefix)) revision = Math.max(revision, outcome.state.revision)
+      }
+      return revision
+    }
+    await this.#until('watches catch up', catchUpMs, async () =>
+      this.watchers
+        .filter(script => script.revision < newest(script.prefix))
+        .map(({ client }) => client)
+        .join(', ')
+    ).catch(() => undefined)
+    return true
+  }
+
+  #ask(method: string, path: string, body?: object, contentType?: string): ReturnType<Connection['request']> {
+    this.#asking ??= this.#open('HTTP/2')
+    return this.#asking.request({ method, path, body, contentType }, timeoutMs)
+  }
+  #asking: Client | undefined
+
+  /** Until there is nothing more to say; rejects with what was said last. */
+  async #until(what: string, withinMs: number, missing: () => Promise<string>): Promise<undefined> {
+    const untilMs = performance.now() + withinMs
+    for (;;) {
+      const last = await missing()
+      if (last === '') return undefined
+      if (this.#options.isStopped()) throw new Error(`${what}: stopped\n${last}`)
+      if (performance.now() > untilMs) throw new Error(`${what}: timed out after ${withinMs / 1000} s\n${last}`)
+      await sleep(pollMs)
+    }
+  }
+}

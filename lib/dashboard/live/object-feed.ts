@@ -1,0 +1,276 @@
+// Feeds the dashboard with all API objects and their changes. It reads the store directly, so it works while no apiserver runs.
+//
+// Each revision of an object is reported once and in order, even if a store member fails. If unreported revisions were compacted or the
+// feed falls far behind, it reports the current state instead, including deletions.
+//
+// The feed starts at the present and loads older Events and object versions afterwards, because they are most of a busy cluster's data.
+// Those older versions are dated by the object's own timestamps, to the second. The values of Secrets are left out, because users share
+// screenshots and traces.
+
+import type { StoreClient } from '../../kubernetes/apiserver/index.js'
+import { parseTime } from '../../kubernetes/object/index.js'
+import { type Flow, open, sleep } from '../../runtime/actor/index.js'
+import { unpacked } from '../../runtime/std/index.js'
+import { discreet, type ObjectRecord } from '../../runtime/trace/index.js'
+import type { StoreEvent, StoreKeyValue } from '../../store/storage/index.js'
+import { objectLine, storedObject } from '../cluster-history/index.js'
+import type { ObjectText } from '../stream/index.js'
+
+type Told = ObjectRecord | ObjectText
+
+export interface ObjectListener {
+  readonly nowMs: number
+  run(flow: Flow<void>): void
+  /** The present moment of the trace. */
+  nowUs(): number
+  /** The moment of the trace at which the cluster's clock showed that. */
+  usAt(clusterMs: number): number
+  objects(records: readonly Told[]): void
+  /** Objects that were there at the start and have not been told. */
+  unchanged(records: readonly Told[]): void
+  /** The versions before those of the start, in order. */
+  earlier(records: readonly Told[]): void
+}
+
+const objects = { key: '/registry/', end: '/registry0' }
+const eventKeys = { key: '/registry/events/', end: '/registry/events0' }
+const allButEvents = [
+  { key: objects.key, end: eventKeys.key },
+  { key: eventKeys.end, end: objects.end }
+]
+/** Not only objects: so every revision shows itself, and a member that is behind shows by its silence. */
+const everyKey = { key: '\0', end: '\0' }
+const revisionsMax = 4096 // How far back the past is loaded.
+const earlierBytesMax = 16 << 20
+const behindMsMax = 10_000 // Then it skips to the present.
+const checkMs = 500
+const loadDeadlineMs = 10_000
+const openTimeoutMs = 2_000
+const idleMs = 1_000
+const reopenDelayMs = 50
+const watchWindow = 1024
+const restMs = 100 // Nobody sees more than ten pictures a second of what happens; a sentence a tenth of a second later is no worse.
+const decoder = new TextDecoder()
+
+export interface Named {
+  readonly apiVersion: string
+  readonly kind: string
+  readonly metadata: { readonly name: string; readonly namespace?: string }
+}
+
+export class ObjectFeed {
+  /** What it is loading. `store`: the store has not responded yet. */
+  awaits: 'store' | 'present' | 'past' | 'nothing' = 'store'
+  readonly #store: StoreClient
+  readonly #listener: ObjectListener
+  readonly #known = new Set<string>()
+  #revision = 0
+  /** The keys that have been told, until the Events are loaded. */
+  #touched: Set<string> | undefined = new Set()
+  /** When each object of the start was last written, until the past is loaded. */
+  readonly #startUs = new Map<string, number>()
+  #lastUs = 0
+  /** The store had that revision at that moment. */
+  #checked = { revision: 0, atUs: 0 }
+
+  constructor(store: StoreClient, listener: ObjectListener) {
+    this.#store = store
+    this.#listener = listener
+  }
+
+  /** The moment since which changes are missing. Undefined: the store has reported none that the feed lacks. */
+  get behindSinceUs(): number | undefined {
+    if (this.awaits === 'present') return 0
+    return this.#revision < this.#checked.revision ? this.#checked.atUs : undefined
+  }
+
+  /** Keeps asking the store for its revision, to learn whether the feed lags. */
+  *check(): Flow<void> {
+    for (; ; yield* sleep('real', checkMs)) {
+      if (this.#revision < this.#checked.revision) continue
+      const current = yield* this.#store.revision(this.#listener.nowMs + openTimeoutMs)
+      if (current.ok) this.#checked = { revision: current.value.revision, atUs: this.#listener.nowUs() }
+    }
+  }
+
+  /** The object at that key, if there is one: `deployments/default/web`. */
+  *named(key: string): Flow<Named | undefined> {
+    if (!this.#known.has(key)) return undefined
+    const at = objects.key + key
+    const kvs = yield* this.#store.all({ key: at, end: `${at}\0` }, this.#revision, this.#listener.nowMs + openTimeoutMs)
+    const object = typeof kvs === 'string' || kvs[0] === undefined ? undefined : storedObject(0, { type: 'put', kv: kvs[0] })?.object
+    if (object === undefined || object === null) return undefined
+    const { apiVersion, kind, metadata } = object
+    const { name, namespace } = metadata
+    return { apiVersion, kind, metadata: namespace === undefined ? { name } : { name, namespace } }
+  }
+
+  *follow(): Flow<void> {
+    for (;;) {
+      while (!(yield* this.#load())) yield* sleep('real', reopenDelayMs)
+      while (yield* this.#watch()) yield* sleep('real', reopenDelayMs)
+    }
+  }
+
+  /** True: it has told how everything was at the revision it goes on from. */
+  *#load(): Flow<boolean> {
+    const deadlineMs = this.#listener.nowMs + loadDeadlineMs
+    const current = yield* this.#store.revision(deadlineMs)
+    if (!current.ok) return false
+    const newest = current.value.revision
+    const isFirst = this.#revision === 0
+    if (isFirst) this.awaits = 'present'
+    const kvs = yield* this.#list(isFirst ? allButEvents : [objects], newest)
+    if (isFirst) this.awaits = kvs === undefined ? 'store' : 'past'
+    if (kvs === undefined) return false
+    const told = this.#replace(kvs, newest)
+    if (!isFirst) return true
+    for (const { key, atUs } of told) this.#startUs.set(objects.key + key, atUs)
+    this.#listener.run(this.#loadPast(newest, new Map(kvs.map(kv => [kv.key, kv.modRevision]))))
+    return true
+  }
+
+  *#list(ranges: readonly (typeof objects)[], revision: number): Flow<StoreKeyValue[] | undefined> {
+    let all: StoreKeyValue[] = []
+    for (const range of ranges) {
+      const kvs = yield* this.#store.all(range, revision, this.#listener.nowMs + loadDeadlineMs)
+      if (typeof kvs === 'string') return undefined
+      all = all.concat(kvs)
+    }
+    return all
+  }
+
+  /** `told`: the revision of each object at the start. */
+  *#loadPast(startRevision: number, told: ReadonlyMap<string, number>): Flow<void> {
+    const startUs = this.#listener.nowUs()
+    const takeEvents = (page: readonly StoreKeyValue[]): void => this.#tellUnchanged(page, startUs)
+    while ((yield* this.#store.pages(eventKeys, this.#revision, loadDeadlineMs, takeEvents)) !== 'done') yield* sleep('real', idleMs)
+    this.#touched = undefined
+    for (let back = revisionsMax; back > 0; back >>= 1) {
+      const from = Math.max(1, startRevision - back)
+      const kvs = yield* this.#list(allButEvents, from)
+      const changes = kvs && (yield* this.#changesBetween(from, startRevision))
+      if (kvs === undefined || changes === undefined) continue
+      let lastUs = 0
+      const versions = [...kvs.sort((a, b) => a.modRevision - b.modRevision).map(kv => ({ type: 'put', kv }) as const), ...changes]
+      const records = versions.flatMap(event => {
+        const { key, modRevision } = event.kv
+        const nextUs = this.#startUs.get(key) ?? startUs
+        const isTold = told.get(key) === modRevision
+        lastUs = Math.max(lastUs, isTold ? nextUs : (this.#writtenUs(event.kv, startUs) ?? 0))
+        return isTold ? [] : (toldOf(Math.min(lastUs, nextUs), event) ?? [])
+      })
+      this.#listener.earlier(records)
+      break
+    }
+    this.#startUs.clear()
+    this.awaits = 'nothing'
+  }
+
+  #tellUnchanged(kvs: readonly StoreKeyValue[], startUs: number): void {
+    const untold = kvs.filter(({ key }) => this.#touched?.has(key.slice(objects.key.length)) !== true)
+    const records = untold.flatMap(kv => toldOf(this.#writtenUs(kv, startUs) ?? 0, { type: 'put', kv }) ?? [])
+    for (const { key } of records) this.#known.add(key)
+    this.#listener.unchanged(records)
+  }
+
+  /** Without those of Events. Undefined: they cannot be read, or are too large. */
+  *#changesBetween(from: number, to: number): Flow<StoreEvent[] | undefined> {
+    const wanted = { ...everyKey, startRevision: from + 1, packed: true }
+    const opened = yield* open(this.#store.current, openTimeoutMs, 'watch', wanted, watchWindow)
+    if (!opened.ok) return undefined
+    const changes: StoreEvent[] = []
+    let reached = from
+    for (let bytes = 0; reached < to && bytes < earlierBytesMax; ) {
+      const batch = yield* opened.value.next(loadDeadlineMs)
+      if (batch.kind !== 'items') break
+      for (const event of batch.items.flatMap(({ events }) => events)) {
+        if (event.kv.modRevision > to || event.kv.key.startsWith(eventKeys.key)) continue
+        changes.push(event)
+        bytes += event.kv.value.length
+      }
+      reached = batch.items.at(-1)?.revision ?? reached
+    }
+    opened.value.close()
+    return reached < to ? undefined : changes
+  }
+
+  /** Until its member fails, or says nothing while others know more. False: it has to load the present again. */
+  *#watch(): Flow<boolean> {
+    const store = this.#store.current
+    const wanted = { ...everyKey, startRevision: this.#revision + 1, packed: true, restMs }
+    const opened = yield* open(store, openTimeoutMs, 'watch', wanted, watchWindow)
+    if (!opened.ok) {
+      this.#store.leave(store)
+      return opened.error.code !== 'compacted'
+    }
+    const source = opened.value
+    for (const openedUs = this.#listener.nowUs(); !this.#isTooSlow(openedUs); ) {
+      const expected = this.#checked.revision
+      const batch = yield* source.next(idleMs)
+      if (batch.kind === 'items') {
+        this.#tell(batch.items.flatMap(({ events }) => events))
+        for (const { revision } of batch.items) this.#revision = Math.max(this.#revision, revision)
+      } else if (batch.kind !== 'idle' || this.#revision < expected) {
+        source.close()
+        this.#store.leave(store)
+        return !(batch.kind === 'failed' && batch.error.code === 'compacted')
+      }
+    }
+    source.close()
+    return false
+  }
+
+  #isTooSlow(openedUs: number): boolean {
+    const sinceUs = Math.max(openedUs, this.behindSinceUs ?? Number.POSITIVE_INFINITY)
+    return (this.#listener.nowUs() - sinceUs) / 1000 > behindMsMax
+  }
+
+  #replace(kvs: readonly StoreKeyValue[], revision: number): Told[] {
+    const nowUs = this.#listener.nowUs()
+    const there = new Set(kvs.map(({ key }) => key.slice(objects.key.length)))
+    const gone = [...this.#known].filter(key => !there.has(key))
+    const changed = kvs.filter(({ modRevision }) => modRevision > this.#revision)
+    this.#revision = revision
+    return this.#told([
+      ...gone.map(key => ({ what: 'object', atUs: nowUs, revision, key, object: null }) as const),
+      ...changed.map(kv => toldOf(Math.max(this.#lastUs, this.#writtenUs(kv, nowUs) ?? 0), { type: 'put', kv }))
+    ])
+  }
+
+  #tell(events: readonly StoreEvent[]): void {
+    const nowUs = this.#listener.nowUs()
+    this.#told(events.map(event => toldOf(nowUs, event)))
+  }
+
+  #told(records: readonly (Told | undefined)[]): Told[] {
+    const told = records.filter(record => record !== undefined)
+    for (const record of told) {
+      this.#touched?.add(record.key)
+      this.#lastUs = Math.max(this.#lastUs, record.atUs) // A later revision must never get an earlier time.
+      if (record.what === 'object' && record.object === null) this.#known.delete(record.key)
+      else this.#known.add(record.key)
+    }
+    if (told.length > 0) this.#listener.objects(told)
+    return told
+  }
+
+  /** The newest time at which somebody set a field of it. */
+  #writtenUs({ value }: StoreKeyValue, nowUs: number): number | undefined {
+    const times = decoder.decode(unpacked(value)).matchAll(/"time":"([\dTZ:-]{20})"/g)
+    const newest = [...times].reduce((last, [, time = '']) => (time > last ? time : last), '')
+    const clusterMs = parseTime(newest)
+    return clusterMs === undefined ? undefined : Math.min(nowUs, Math.max(0, this.#listener.usAt(clusterMs)))
+  }
+}
+
+function toldOf(atUs: number, event: StoreEvent): Told | undefined {
+  const { type, kv } = event
+  if (type === 'put' && kv.key.startsWith(objects.key)) {
+    const key = kv.key.slice(objects.key.length)
+    const text = objectLine(atUs, key, kv)
+    if (text !== undefined) return { what: 'object text', atUs, key, text }
+  }
+  const record = storedObject(atUs, event)
+  return record && discreet(record)
+}

@@ -1,0 +1,91 @@
+// Computes each store member's role, term, last log index and commit index at one moment.
+//
+// A member's own report can be a second old. Its later messages bring that report up to date, if their content was recorded.
+
+import { type ActorRecord, type MessageRecord, readRaftText } from '../../../runtime/trace/index.js'
+import type { Chronicle } from '../../cluster-history/index.js'
+import { hasLeft } from '../leaders.js'
+
+export interface Member {
+  readonly address: string
+  readonly state: ActorRecord['state']
+  role: 'leader' | 'candidate' | 'follower' | 'learner' | 'recovering'
+  term: number
+  /** Empty: it knows of none. */
+  leader: string
+  /** The last entry of its log, and the last that it knows to be decided. */
+  logIndex: number
+  commitIndex: number
+}
+
+const recentUs = 1_200_000 // A member shows its indexes each second.
+const recentMax = 4_000
+
+/** Without those that were removed from the store. */
+export function membersAt(chronicle: Chronicle, us: number): Member[] {
+  const stores = chronicle.actorsAt(us).filter(({ actor, reason }) => actor === 'store' && !hasLeft(reason))
+  const members = new Map(stores.map(store => [store.address, shown(store)]))
+  const sinceUs = new Map(stores.map(({ address, atUs }) => [address, atUs]))
+  const recent = chronicle.messagesBetween(us - recentUs, us).filter(({ type }) => type === 'raft')
+  for (const message of recent.slice(-recentMax)) {
+    const { from, to, atUs, sentUs, isLost } = message
+    const sender = members.get(from)
+    const receiver = members.get(to)
+    if (sender?.state === 'running' && sentUs > (sinceUs.get(from) ?? 0)) spoke(sender, message)
+    if (receiver?.state === 'running' && isLost !== true && atUs <= us && atUs > (sinceUs.get(to) ?? 0)) heard(receiver, message)
+  }
+  return [...members.values()].sort((a, b) => (a.address < b.address ? -1 : 1))
+}
+
+const roles: readonly unknown[] = ['leader', 'follower', 'learner', 'recovering'] satisfies Member['role'][]
+
+function shown({ address, state, facts }: ActorRecord): Member {
+  const number = (name: string): number => Number(facts[name] ?? 0)
+  return {
+    address,
+    state,
+    role: roles.includes(facts.role) ? (facts.role as Member['role']) : 'follower',
+    term: number('term'),
+    leader: String(facts.leader ?? ''),
+    logIndex: number('logIndex'),
+    commitIndex: number('commitIndex')
+  }
+}
+
+const numberIn = (fields: Readonly<Record<string, number | boolean>>, name: string): number => Number(fields[name] ?? 0)
+
+function decided(member: Member, commit: number): void {
+  member.commitIndex = Math.max(member.commitIndex, commit)
+}
+
+/** What it said of itself. */
+function spoke(member: Member, { text }: MessageRecord): void {
+  for (const { type, term, fields } of readRaftText(text)) {
+    const last = type === 'append' ? numberIn(fields, 'prevIndex') + numberIn(fields, 'entries') : 0
+    if (type === 'append' || type === 'heartbeat') {
+      member.role = 'leader'
+      member.leader = member.address
+      member.term = term
+      member.logIndex = Math.max(member.logIndex, last)
+      decided(member, numberIn(fields, 'commit'))
+    } else if (type === 'appendResponse' && fields.rejected !== true) member.logIndex = Math.max(member.logIndex, numberIn(fields, 'index'))
+    else if (type === 'vote' || type === 'preVote') {
+      member.role = 'candidate'
+      member.leader = ''
+      if (type === 'vote') member.term = term
+    } else if (type === 'voteResponse') member.term = Math.max(member.term, term)
+  }
+}
+
+/** What it was told by whoever leads. */
+function heard(member: Member, { from, text }: MessageRecord): void {
+  for (const { type, term, fields } of readRaftText(text)) {
+    if ((type !== 'append' && type !== 'heartbeat') || term < member.term) continue
+    if (member.role !== 'learner') member.role = 'follower'
+    member.term = term
+    member.leader = from
+    if (type === 'append' && numberIn(fields, 'entries') > 0)
+      member.logIndex = Math.max(member.logIndex, numberIn(fields, 'prevIndex') + numberIn(fields, 'entries'))
+    decided(member, Math.min(member.logIndex, numberIn(fields, 'commit')))
+  }
+}

@@ -1,0 +1,156 @@
+// The model of the Raft ring at one moment: the members with their timers and logs, the messages in flight, and the leader.
+//
+// It depends only on the records, so stepping back needs no extra state. Anything that was not recorded is undefined, never guessed.
+
+import type { MessageRecord } from '../../../runtime/trace/index.js'
+import type { Action } from '../../actions/index.js'
+import type { Chronicle } from '../../cluster-history/index.js'
+import { isSplit, memberName, memberNames, type RaftMember, raftMembersAt, termOfEntry } from './raft-members.js'
+import { whyLeads } from './raft-reasons.js'
+import { type Saying, sayingOf } from './raft-sayings.js'
+
+export interface Ring {
+  /** Who leads and why, or why nobody does. */
+  readonly headline: string
+  /** What this source cannot show, in a sentence. Empty: it shows all. */
+  readonly unknown: string
+  readonly members: readonly RingMember[]
+  readonly messages: readonly RingMessage[]
+  /** The last index of the longest log. */
+  readonly lastIndex: number
+}
+
+export interface RingMember extends Omit<RaftMember, 'details'> {
+  readonly name: string
+  /** Its election timeout. Undefined: it leads, does not run, or it is not known. */
+  readonly timer: { readonly sinceUs: number; readonly untilUs: number } | undefined
+  /** Those near the ring's `lastIndex`. A term that is undefined is not known. */
+  readonly entries: readonly { readonly index: number; readonly term: number | undefined; readonly isCommitted: boolean }[]
+  /** Undefined: it has no timer that could run out. */
+  readonly timeOut: Action | undefined
+}
+
+export interface RingMessage extends Pick<MessageRecord, 'id' | 'from' | 'to' | 'sentUs' | 'atUs'>, Pick<Saying, 'kind' | 'word'> {
+  /** One that somebody dropped is lost from then on, and stays where it was. */
+  readonly state: 'flying' | 'lost'
+  /** How far it has come, from 0 to 1. */
+  readonly progress: number
+  /** Undefined: it is not under way. */
+  readonly drop: Action | undefined
+}
+
+const entriesMax = 12
+const messagesMax = 16
+/** A lost message stays in sight for so long: one that is lost at a cut has no way to go. */
+const lostUs = 400
+
+export function ringAt(chronicle: Chronicle, us: number): Ring {
+  const members = raftMembersAt(chronicle, us)
+  const lastIndex = Math.max(0, ...members.map(({ logIndex }) => logIndex))
+  const firstIndex = Math.max(1, lastIndex - entriesMax + 1)
+  const isTold = members.every(({ details }) => details !== undefined)
+  const spans = isTold ? [] : termSpans(chronicle, members, us)
+  const isMember = (name: string): boolean => members.some(({ address }) => address === name)
+  const messages = chronicle
+    .messagesBetween(us - lostUs, us)
+    .filter(message => message.type === 'raft' && isMember(message.from) && isMember(message.to) && endOf(message) > us)
+  return {
+    headline: headlineOf(chronicle, members, us),
+    unknown: isTold ? '' : 'Only the playground records the timers and the term of every entry.',
+    members: members.map(member => memberOf(member, firstIndex, spans)),
+    messages: messages.slice(-messagesMax).map(message => messageOf(chronicle, message, us)),
+    lastIndex
+  }
+}
+
+function headlineOf(chronicle: Chronicle, members: readonly RaftMember[], us: number): string {
+  const running = members.filter(({ state }) => state === 'running')
+  const [leader, former] = running.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)
+  if (leader !== undefined) {
+    const why = whyLeads(chronicle, leader.address, leader.term, us)
+    const rival = former === undefined ? '' : ` ${memberName(former.address)} does not know that yet.`
+    return `${memberName(leader.address)} is the leader of term ${leader.term}${why === '' ? '' : `: ${why}`}.${rival}`
+  }
+  const voters = members.filter(({ role }) => role !== 'learner')
+  const count = voters.filter(({ state }) => state === 'running').length
+  if (count > 0 && count * 2 <= voters.length) return `No leader can be elected: ${count} of ${voters.length} members is not a majority.`
+  const standing = running.filter(({ role }) => role === 'candidate' || role === 'preCandidate').map(({ address }) => address)
+  if (isSplit(members)) return `Split vote in term ${running[0]?.term}: ${memberNames(standing)} each have only their own vote.`
+  if (standing.length > 0) return `There is no leader: ${memberNames(standing)} ${standing.length === 1 ? 'is' : 'are'} asking for votes.`
+  const silent = members.find(({ address, state }) => state !== 'running' && running.some(({ leader }) => leader === address))
+  if (silent === undefined) return 'There is no leader.'
+  return `There is no leader: ${memberName(silent.address)} is ${silent.state}, and the others are still waiting for its heartbeat.`
+}
+
+// Members -----------------------------------------------------------------------------------------------------
+
+/** Entries that are known to be of one term. */
+interface TermSpan {
+  readonly term: number
+  readonly leader: string
+  readonly firstIndex: number
+  readonly commitIndex: number
+}
+
+/** A leader's last entry is always of its own term (Raft §8). So are all that follow it in that leader's log. */
+function termSpans(chronicle: Chronicle, members: readonly RaftMember[], us: number): TermSpan[] {
+  const spans = new Map<number, TermSpan>()
+  for (const { address: leader, role, term: now, commitIndex } of members) {
+    for (const { atUs, facts } of chronicle.actorStates(leader)) {
+      if (atUs > us || facts.role !== 'leader' || facts.logIndex === undefined) continue
+      const term = Number(facts.term)
+      const firstIndex = spans.get(term)?.firstIndex ?? Number(facts.logIndex)
+      spans.set(term, {
+        term,
+        leader,
+        firstIndex,
+        commitIndex: role === 'leader' && term === now ? commitIndex : Number(facts.commitIndex)
+      })
+    }
+  }
+  return [...spans.values()]
+}
+
+function termAt(member: RaftMember, index: number, spans: readonly TermSpan[]): number | undefined {
+  const { address, term, role, commitIndex, details } = member
+  if (details !== undefined) return termOfEntry(member, index)
+  const isOwn = (span: TermSpan): boolean => role === 'leader' && span.leader === address && span.term === term
+  return spans.find(span => index >= span.firstIndex && (isOwn(span) || index <= Math.min(commitIndex, span.commitIndex)))?.term
+}
+
+const share = (part: number, whole: number): number => (whole <= 0 ? 1 : Math.max(0, Math.min(1, part / whole)))
+
+function memberOf(member: RaftMember, firstIndex: number, spans: readonly TermSpan[]): RingMember {
+  const { details, ...known } = member
+  const { address, state, logIndex, commitIndex } = member
+  const timeout = state === 'running' ? details?.timeout : undefined
+  const indexes = Array.from({ length: Math.max(0, logIndex - firstIndex + 1) }, (_, at) => firstIndex + at)
+  return {
+    ...known,
+    name: memberName(address),
+    timer: timeout,
+    entries: indexes.map(index => ({ index, term: termAt(member, index, spans), isCommitted: index <= commitIndex })),
+    timeOut: timeout && { action: 'timeout', targets: [address] }
+  }
+}
+
+// Messages ----------------------------------------------------------------------------------------------------
+
+const endOf = ({ atUs, isLost }: MessageRecord): number => (isLost === true ? atUs + lostUs : atUs)
+
+/** When somebody dropped it. */
+export function droppedUs(chronicle: Chronicle, { from, to, sentUs, atUs, isLost }: MessageRecord): number | undefined {
+  if (isLost !== true) return undefined
+  const isDrop = (targets: readonly string[]): boolean => targets[0] === from && targets[1] === to
+  return chronicle.eventsBetween(sentUs, atUs).find(event => event.what === 'deed' && event.deed === 'drop' && isDrop(event.targets))?.atUs
+}
+
+function messageOf(chronicle: Chronicle, message: MessageRecord, us: number): RingMessage {
+  const { id, from, to, sentUs, atUs, isLost } = message
+  const { kind, word } = sayingOf(chronicle, message)
+  const stopsUs = droppedUs(chronicle, message) ?? atUs
+  const state = us < stopsUs ? 'flying' : 'lost'
+  const progress = isLost === true && atUs === sentUs ? 0.5 : share(Math.min(us, stopsUs) - sentUs, atUs - sentUs)
+  const drop = state === 'flying' ? ({ action: 'drop', targets: [from, to], message: id } as const) : undefined
+  return { id, from, to, sentUs, atUs, kind, word, state, progress, drop }
+}

@@ -1,0 +1,132 @@
+// Puts messages, changes of state and faults into one order, with a row for each.
+//
+// A message stands where it was sent. If it was delayed, or its receiver restarted or resumed meanwhile, a second row shows its arrival.
+// If it was only overtaken by something else that its receiver did, and then changed the receiver's state, a short note does.
+
+import { addTo } from '../../../runtime/std/index.js'
+import type { MessageRecord } from '../../../runtime/trace/index.js'
+import type { Chronicle } from '../../cluster-history/index.js'
+import { batchUsMax, turnUsMax } from './causes.js'
+import type { ActorRow, FaultRow, MessageRow, SequenceRow } from './rows.js'
+
+/** The order of things that happen in the same microsecond. */
+const ranks = { healing: 0, start: 1, arrival: 2, change: 3, send: 4, fault: 5, stop: 6 }
+
+interface Entry {
+  readonly us: number
+  readonly rank: number
+  readonly row: SequenceRow
+  readonly message?: MessageRecord
+}
+
+/** A change follows its message by the time that a save takes. */
+const effectUsMax = 50_000
+/** A message is delayed if it takes this many times as long as the median message, and at least `delayUsMin`. */
+const delayFactor = 10
+const delayUsMin = 10_000
+
+export function orderedRows(chronicle: Chronicle, messages: readonly MessageRecord[], others: readonly (ActorRow | FaultRow)[]) {
+  const entries = placed(messages, others)
+  for (const message of messages) {
+    const row = messageRow(chronicle, message)
+    entries.push({ us: message.sentUs, rank: ranks.send, row, message })
+    // An arrival never stands before its own sending.
+    if (message.isLost !== true)
+      entries.push({ us: message.atUs, rank: message.atUs > message.sentUs ? ranks.arrival : ranks.send, row, message })
+  }
+  entries.sort((a, b) => a.us - b.us || a.rank - b.rank || (a.message?.id ?? 0) - (b.message?.id ?? 0))
+  const flights = Float64Array.from(messages.flatMap(({ atUs, sentUs, isLost }) => (isLost === true ? [] : [atUs - sentUs]))).sort()
+  return rowsOf(entries, Math.max(delayUsMin, delayFactor * (flights[(flights.length - 1) >> 1] ?? 0)))
+}
+
+function messageRow(chronicle: Chronicle, { id, cause, from, to, kind, type, text, sentUs, isLost }: MessageRecord): MessageRow {
+  const role = kind === 'answer' ? 'response' : kind === 'failure' ? 'error' : 'request'
+  return {
+    what: 'message',
+    key: String(id),
+    atUs: sentUs,
+    from,
+    to: [{ address: to, isLost: isLost === true }],
+    type: type || chronicle.message(cause)?.type || 'unknown',
+    role,
+    text: role === 'error' ? (/^code (.*?), definite /.exec(text)?.[1] ?? text) : text,
+    hasEffect: false
+  }
+}
+
+/** Moves each row of an actor behind the messages of its batch of turns (see `turnUsMax`), and a fault to the crash that it causes. */
+function placed(messages: readonly MessageRecord[], rows: readonly (ActorRow | FaultRow)[]): Entry[] {
+  const arrivals = new Map<string, number[]>()
+  const sends = new Map<string, number[]>()
+  for (const { from, to, sentUs, atUs, isLost } of messages) {
+    addTo(sends, from, sentUs)
+    if (isLost !== true) addTo(arrivals, to, atUs)
+  }
+  const [arrivedUs, sentUs] = [arrivals, sends].map(all => new Map([...all].map(([address, times]) => [address, new Set(times)])))
+  const latest = new Map<string, Entry>()
+  const crashes = new Map<number, number>()
+  const entries = rows.flatMap((row): Entry[] => {
+    if (row.what === 'fault') return []
+    const { address, atUs, event } = row
+    const isTurn = event === 'changes' || event === 'logs'
+    const isStop = event === 'down' || event === 'paused'
+    // After a save, the change and the messages of a turn have exactly the same time.
+    const isExact = isTurn ? sentUs?.get(address)?.has(atUs) === true : !isStop
+    const us = isExact ? atUs : batchEndUs(arrivedUs?.get(address), atUs)
+    const own = { us, rank: isTurn ? ranks.change : isStop ? ranks.stop : ranks.start, row }
+    const before = latest.get(address)
+    const entry = before !== undefined && (before.us - us || before.rank - own.rank) > 0 ? { ...before, row } : own
+    latest.set(address, entry)
+    if (isStop) crashes.set(atUs, Math.min(entry.us, crashes.get(atUs) ?? entry.us))
+    return [entry]
+  })
+  for (const row of rows)
+    if (row.what === 'fault') entries.push({ us: crashes.get(row.atUs) ?? row.atUs, rank: row.isHarm ? ranks.fault : ranks.healing, row })
+  return entries
+}
+
+function batchEndUs(arrivals: ReadonlySet<number> | undefined, startUs: number): number {
+  let endUs = startUs
+  for (let us = startUs; us <= Math.min(endUs + turnUsMax, startUs + batchUsMax); us++) if (arrivals?.has(us) === true) endUs = us
+  return endUs
+}
+
+function rowsOf(entries: readonly Entry[], delayedUs: number): SequenceRow[] {
+  const rows: (SequenceRow | undefined)[] = []
+  const sentAt = new Map<MessageRecord, number>()
+  const actedAt = new Map<string, number>() // The last row in which each actor sent a message or changed.
+  const startedAt = new Map<string, number>()
+  const arrived = new Map<string, { readonly us: number; readonly sent: number; readonly at: number; readonly note?: ActorRow }>()
+  for (const [at, { us, row, message }] of entries.entries()) {
+    const sent = message && sentAt.get(message)
+    rows.push(sent === undefined ? row : undefined)
+    if (message !== undefined && row.what === 'message') {
+      if (sent === undefined) {
+        sentAt.set(message, at)
+        actedAt.set(message.from, at)
+      } else if (us - message.sentUs >= delayedUs || (startedAt.get(message.to) ?? -1) > sent) {
+        rows[sent] = { ...row, delay: { us: us - message.sentUs, end: 'leaves' } }
+        rows[at] = { ...row, key: `${row.key} arrives`, atUs: us, delay: { us: us - message.sentUs, end: 'arrives' } }
+        arrived.set(message.to, { us, sent: at, at })
+      } else {
+        const isOvertaken = (actedAt.get(message.to) ?? -1) > sent && message.to !== message.from
+        arrived.set(message.to, { us, sent, at, ...(isOvertaken && { note: arrivalNote(row, message) }) })
+      }
+    } else if (row.what === 'actor') {
+      const cause = arrived.get(row.address)
+      if (cause !== undefined && row.event === 'changes' && us - cause.us <= effectUsMax) {
+        rows[cause.sent] = { ...(rows[cause.sent] as MessageRow), hasEffect: true }
+        rows[cause.at] ??= cause.note
+      }
+      if (row.event !== 'logs') arrived.delete(row.address)
+      if (row.event === 'restarts' || row.event === 'resumes') startedAt.set(row.address, at)
+      actedAt.set(row.address, at)
+    }
+  }
+  return rows.filter(row => row !== undefined)
+}
+
+function arrivalNote({ key, type, role }: MessageRow, { from, to, atUs }: MessageRecord): ActorRow {
+  const text = `${type}${role === 'request' ? '' : ` ${role}`} from ${from}`
+  return { what: 'actor', key: `${key} arrives`, atUs, address: to, event: 'receives', text, changes: [] }
+}

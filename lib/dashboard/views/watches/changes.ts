@@ -1,0 +1,120 @@
+// Indexes the latest object changes by resource, to count those that a watcher has not received yet.
+
+import { matchesLabels, type Selector } from '../../../kubernetes/object/index.js'
+import { addTo } from '../../../runtime/std/index.js'
+import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
+import type { Chronicle } from '../../cluster-history/index.js'
+import { systemNamespaces } from '../objects/object-rows.js'
+
+/** Which objects a watcher asked for. */
+export interface Question {
+  readonly resource: string
+  readonly namespace: string
+  readonly labels: Selector | undefined
+  /** Undefined: of any. */
+  readonly node: string | undefined
+  readonly name: string | undefined
+  /** All that its field selector says. */
+  readonly fields?: readonly FieldTerm[]
+  /** It hears of few changes, but of every deletion. */
+  readonly isTied?: boolean
+  readonly which: string
+  /** It was asked before anything is known here, or the end of it was not kept: perhaps for fewer. */
+  readonly isGuessed?: boolean
+}
+
+export interface FieldTerm {
+  readonly path: readonly string[]
+  readonly value: string
+  readonly isEqual: boolean
+}
+
+interface Change {
+  readonly isDeletion: boolean
+  readonly revision: number
+  readonly atUs: number
+  /** As it was last, if it is gone. */
+  readonly object: TracedObject
+}
+
+export class Changes {
+  revision = 0
+  readonly #byResource = new Map<string, Change[]>()
+  readonly #byNode = new Map<string, Change[]>() // Pod changes, because each kubelet watches only its own node.
+
+  constructor(chronicle: Chronicle, us: number) {
+    for (const record of chronicle.objectRecordsAt(us)) {
+      const object = record.object ?? lastOf(chronicle.objectVersions(record.key), record)
+      if (object === undefined) continue
+      const { revision, atUs } = record
+      const change = { revision, atUs, object, isDeletion: record.object === null }
+      this.revision = Math.max(this.revision, revision)
+      addTo(this.#byResource, resourceOf(object.kind), change)
+      if (object.kind === 'Pod') addTo(this.#byNode, object.spec?.nodeName ?? '', change)
+    }
+    for (const changes of [...this.#byResource.values(), ...this.#byNode.values()]) changes.sort((a, b) => b.revision - a.revision)
+  }
+
+  newestOf(resource: string): Change | undefined {
+    return this.#byResource.get(resource)?.[0]
+  }
+
+  /** Whether the resource has or had an object that is not part of every cluster. */
+  hasUserObjects(resource: string): boolean {
+    return this.#byResource.get(resource)?.some(({ object }) => isFromUser(object)) === true
+  }
+
+  /** Counts the matching changes after `revision`, and returns the time of the oldest. */
+  missedBy(question: Question, revision: number): { readonly behind: number; readonly behindSinceUs: number | undefined } {
+    const { node } = question
+    const changes = node === undefined ? this.#byResource.get(question.resource) : this.#byNode.get(node)
+    let behind = 0
+    let behindSinceUs: number | undefined
+    for (const change of changes ?? []) {
+      if (change.revision <= revision || revision === 0 || question.isGuessed === true) break
+      if (!isAsked(question, change.object) || (question.isTied === true && !change.isDeletion)) continue
+      behind++
+      behindSinceUs = change.atUs
+    }
+    return { behind, behindSinceUs }
+  }
+}
+
+/** Kubernetes creates these objects itself, outside its own namespaces. */
+const builtIn = /^(Event\/.*|ConfigMap\/kube-root-ca\.crt|ServiceAccount\/default|(Service|Endpoints|EndpointSlice)\/kubernetes)$/
+const builtInGroup = /^(v1|[^.]+\/.*|.*\.k8s\.io\/.*)$/
+
+function isFromUser({ apiVersion, kind, metadata: { name, namespace } }: TracedObject): boolean {
+  if (namespace === undefined) return kind === 'PersistentVolume' || !builtInGroup.test(apiVersion)
+  return !systemNamespaces.includes(namespace) && !builtIn.test(`${kind}/${name}`)
+}
+
+const lastOf = (versions: readonly ObjectRecord[], until: ObjectRecord): TracedObject | undefined =>
+  versions.slice(0, versions.indexOf(until)).findLast(({ object }) => object !== null)?.object ?? undefined
+
+function isAsked({ namespace, labels, name, node, fields = [] }: Question, object: TracedObject): boolean {
+  const { metadata, spec } = object
+  const valueAt = (path: readonly string[]): string => String(path.reduce((part: any, step) => part?.[step], object) ?? '')
+  if (fields.some(({ path, value, isEqual }) => (valueAt(path) === value) !== isEqual)) return false
+  if (namespace !== '' && metadata.namespace !== namespace) return false
+  if (labels !== undefined && !matchesLabels(labels, metadata.labels as Record<string, string> | undefined)) return false
+  return (name === undefined || name === metadata.name) && (node === undefined || node === (spec?.nodeName ?? ''))
+}
+
+// Kinds and resources ------------------------------------------------------------------------------------------
+
+const resourcesMax = 10_000
+const resources = new Map<string, string>()
+
+/** The resource of a kind, by English plurals, as all of Kubernetes' are. */
+export function resourceOf(kind: string): string {
+  let resource = resources.get(kind)
+  if (resource !== undefined) return resource
+  const name = kind.toLowerCase()
+  if (name === '' || name === 'endpoints') resource = name
+  else if (/(?:s|x|ch|sh)$/.test(name)) resource = `${name}es`
+  else resource = /[^aeiou]y$/.test(name) ? `${name.slice(0, -1)}ies` : `${name}s`
+  if (resources.size >= resourcesMax) resources.clear()
+  resources.set(kind, resource)
+  return resource
+}

@@ -1,0 +1,156 @@
+// A collapsible form for every fault that can hit the selected machine, pod or apiserver, with the same options as the command. The Faults
+// view uses the same form, with extra fields for the targets.
+
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { camelCase, defaultOf, type FaultKind, type FaultOption, formatOption, kindOf, optionsOf, slotsOf } from '../../faults/index.js'
+import { faultNames } from '../../user-actors/index.js'
+import { faultsFor, readAction, type Victim } from '../actions/index.js'
+import type { Play } from './play.js'
+
+export interface FaultFormProps {
+  readonly play: Play
+  readonly victim: Victim
+  /** Absent: the faults take none. */
+  readonly target?: string | undefined
+  /** The other end of the link. If absent, all other machines. */
+  readonly other?: string | undefined
+}
+
+/** The catalogue speaks of a cluster. */
+const systemFaults = faultNames.map((action): FaultKind => {
+  const { options, summary, ...kind } = kindOf({ action })
+  const own = Object.entries(options).filter(([field]) => field !== 'container')
+  return { ...kind, options: Object.fromEntries(own), summary: summary.replace(' or kubelet', '').replace('store member', 'machine') }
+})
+
+export function FaultForm(props: FaultFormProps) {
+  const kinds = props.play.source.isSystem === true ? systemFaults : faultsFor(props.victim)
+  const [name, setName] = useState('')
+  const kind = kinds.find(one => one.name === name) ?? kinds[0]
+  if (kind === undefined || props.play.source.perform === undefined) return null
+  return (
+    <details class="more-faults">
+      <summary>{props.victim === 'pod' ? 'Inject a fault' : props.victim === 'api' ? 'API faults' : 'More faults'}</summary>
+      {kinds.length > 1 && (
+        <select aria-label="Fault type" value={kind.name} onChange={event => setName(event.currentTarget.value)}>
+          {kinds.map(one => (
+            <option key={one.name}>{one.name}</option>
+          ))}
+        </select>
+      )}
+      <Form key={kind.name} {...props} kind={kind} />
+    </details>
+  )
+}
+
+interface FormProps extends Omit<FaultFormProps, 'victim'> {
+  readonly kind: FaultKind
+  readonly victim?: Victim
+  /** Present: the targets are typed, these are suggested, and each field says what it is for. */
+  readonly suggest?: () => readonly string[]
+}
+
+export function Form({ play, victim, target, other, kind, suggest }: FormProps) {
+  const isFull = suggest !== undefined
+  // One target leaves nothing to draw from, and a pod has no power of its own.
+  const unfit = isFull ? [] : target === undefined ? ['pick'] : ['pick', 'seed', ...(victim === 'pod' ? ['power'] : [])]
+  const options = Object.entries(optionsOf(kind)).flatMap(([field, option]) => (unfit.includes(field) ? [] : [option]))
+  const ends = [target, kind.takes === 'link' ? other : undefined].filter(name => name !== undefined)
+  const submit = (form: HTMLFormElement): void => {
+    const data = new FormData(form)
+    const given = options.flatMap(({ flag, type }) => (data.get(flag) ? [[camelCase(flag), type === 'flag' || data.get(flag)]] : []))
+    const words = data.getAll('word').map(word => String(word).trim())
+    const action = readAction({ action: kind.name, targets: [...ends, ...words.filter(Boolean)], ...Object.fromEntries(given) })
+    if (typeof action === 'string') play.notice.value = { text: action, isBad: true }
+    else void play.perform(action)
+  }
+  return (
+    <form
+      onSubmit={event => {
+        event.preventDefault()
+        submit(event.currentTarget)
+      }}
+    >
+      <p class="soft">
+        {kind.summary}
+        {kind.takes === 'link' && !isFull && `: ${target} and ${other ?? 'all others'}`}
+      </p>
+      {isFull && <Targets kind={kind} suggest={suggest} />}
+      {kind.word !== undefined && <Choices name="word" label={kind.word.name} choices={kind.word.choices} />}
+      {options.map(option => (
+        <Field key={option.flag} option={option} isExplained={isFull} />
+      ))}
+      <p>
+        <button type="submit" class="harm">
+          Inject
+        </button>{' '}
+        {!isFull && (
+          <button type="button" onClick={() => play.perform({ action: 'heal', targets: target === undefined ? [] : [target] })}>
+            Heal
+          </button>
+        )}
+      </p>
+    </form>
+  )
+}
+
+function Targets({ kind, suggest }: { readonly kind: FaultKind; readonly suggest: () => readonly string[] }) {
+  const [names, setNames] = useState(suggest)
+  const slots = slotsOf(kind).filter(({ choices }) => choices === undefined)
+  return (
+    <>
+      {slots.map(({ name, help, isRequired }) => (
+        <label key={name}>
+          {name}
+          <input name="word" list="targets" autocomplete="off" required={isRequired} onFocus={() => setNames(suggest())} />
+          <span class="soft">{help}</span>
+        </label>
+      ))}
+      <datalist id="targets">
+        {names.map(name => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+    </>
+  )
+}
+
+const examples: Partial<Record<FaultOption['type'], string>> = { duration: 'such as 10s', share: 'such as 10%' }
+
+function Field({ option, isExplained }: { readonly option: FaultOption; readonly isExplained: boolean }) {
+  const { flag, type, help, isRequired } = option
+  const hint = isExplained && <span class="soft">{help}</span>
+  if (option.type === 'choice')
+    return <Choices name={flag} label={flag} choices={[...(option.default ? [] : ['']), ...option.choices]} hint={hint} />
+  const usual = defaultOf(option)
+  const placeholder = usual === undefined ? examples[type] : formatOption(option, usual)
+  return (
+    <label title={isExplained ? undefined : help}>
+      {flag}
+      <input name={flag} {...(type === 'flag' ? { type: 'checkbox' } : { placeholder, required: isRequired })} />
+      {hint}
+    </label>
+  )
+}
+
+interface ChoicesProps {
+  readonly name: string
+  readonly label: string
+  readonly choices: readonly string[]
+  readonly hint?: ComponentChildren
+}
+
+function Choices({ name, label, choices, hint }: ChoicesProps) {
+  return (
+    <label>
+      {label}
+      <select name={name}>
+        {choices.map(choice => (
+          <option key={choice}>{choice}</option>
+        ))}
+      </select>
+      {hint}
+    </label>
+  )
+}

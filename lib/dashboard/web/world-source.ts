@@ -1,0 +1,219 @@
+// A source that runs a simulation in the tab, as the URL describes it: the playground's cluster, a user's system or a `kabuki sim` run.
+
+import { type Case, commandOf } from '../../workloads/index.js'
+import type { Action } from '../actions/index.js'
+import type { FromWorld, ToSim, ToWorld } from '../playground/index.js'
+import {
+  type Answer,
+  type PlannedAction,
+  type PlaygroundLink,
+  parseLink,
+  type SimLink,
+  type Spelling,
+  writeLink
+} from '../playground/index.js'
+import { loadCatalogue, loaded } from './more-faults.js'
+import type { FaultsNow, Pace, Source, SourceListener } from './source.js'
+import type { Started } from './start.js'
+
+const systemSpanUs = 1_000_000 // Before a failure: the words on the arrows can still be read.
+const silentSecondsMax = 15
+const openingPaceMax = 0.01 // So slow is only the opening.
+
+/** For links without actions. */
+const noSpelling: Spelling = { write: () => ({ words: [], options: [] }), read: () => undefined }
+const spellingNow = (): Spelling => loaded.value?.spelling ?? noSpelling
+
+/** `system`: the name of a user's system, which then plays instead of the cluster. */
+export async function openPlayground(system?: string): Promise<Source> {
+  if (location.hash.includes('deeds=')) await loadCatalogue()
+  const link = parseLink(location.hash, spellingNow())
+  if (typeof link === 'string') throw new Error(link)
+  addEventListener('hashchange', () => location.reload()) // Another link: another run.
+  if ('sim' in link && system !== undefined) throw new Error(`This link is for a built-in workload, but this playground runs ${system}.`)
+  if ('steps' in link && system === undefined)
+    throw new Error('This link is for a system of actors: open it with `kabuki playground FILE`.')
+  return 'sim' in link ? simSource(link) : new WorldSource(link, system)
+}
+
+class WorldSource implements Source, Pace {
+  readonly kind = 'playground'
+  readonly isSystem: boolean
+  readonly title: string
+  readonly pace: Pace = this
+  readonly view: string | undefined
+  readonly spanUs: number | undefined
+  isThere = false
+  readonly #link: PlaygroundLink
+  readonly #worker: Worker
+  readonly #name: string // Names the simulation in error messages.
+  readonly #answers = new Map<number, (answer: Answer) => void>()
+  readonly #faultsAwaited: ((faults: FaultsNow) => void)[] = []
+  #listener: SourceListener | undefined
+  #actions: readonly PlannedAction[]
+  #isOpening: boolean
+  #isThere: boolean // At the moment that the link names: until then the address stays as it is.
+  #isAwaited = false // Nothing was told but that the run plays.
+  #branch = 0
+  #idLast = 0
+  #silentSeconds = 0
+  #watchdog: ReturnType<typeof setInterval> | undefined
+
+  constructor(link: PlaygroundLink, system: string | undefined) {
+    this.isSystem = system !== undefined
+    this.#name = system ?? 'The cluster'
+    this.#worker = this.isSystem ? workerOf('system.js') : (worldStarted() ?? workerOf('world.js'))
+    this.#link = link
+    this.#actions = link.deeds
+    this.#isOpening = link.at === undefined
+    this.#isThere = link.at === undefined
+    this.title = `${system ?? 'A cluster'} in this tab, seed ${link.seed}`
+    this.view = link.view
+    this.spanUs = link.spanUs ?? (this.isSystem && link.at !== undefined ? systemSpanUs : undefined)
+    const { seed, deeds, at, steps } = link
+    this.#send({ type: 'play', piece: { seed, deeds, ...(at && { at }), ...(steps && { steps }) } })
+    for (const press of ['pointerdown', 'keydown', 'click'])
+      addEventListener(press, () => this.#send({ type: 'load' }), { once: true, capture: true })
+  }
+
+  start(listener: SourceListener): void {
+    this.#listener = listener
+    this.#worker.onerror = event =>
+      listener.ended(`${this.#name} cannot run in this browser: ${event.message || 'its script did not load'}`)
+    this.#worker.onmessage = ({ data }: { readonly data: FromWorld }) => this.#hear(listener, data)
+    if (this.#isThere) return
+    listener.paced(0) // There it will stand.
+    this.#isAwaited = true
+    listener.told('Running up to the time in this link…')
+  }
+
+  readonly perform = (action: Action): Promise<string> => {
+    const id = ++this.#idLast
+    this.#isOpening = false
+    this.#send({ type: 'perform', id, deed: action })
+    return new Promise((resolve, reject) => {
+      this.#answers.set(id, ({ ok, text }) => (ok ? resolve(text) : reject(new Error(text))))
+    })
+  }
+
+  faults(): Promise<FaultsNow> {
+    this.#send({ type: 'listFaults' })
+    return new Promise(resolve => this.#faultsAwaited.push(resolve))
+  }
+
+  stop(): void {
+    clearInterval(this.#watchdog)
+    this.#worker.terminate()
+  }
+
+  setSpeed(speed: number): void {
+    this.#isOpening = false
+    this.#send({ type: 'setSpeed', speed })
+  }
+
+  playUntil(us: number): void {
+    this.#send({ type: 'playUntil', us })
+  }
+
+  goOnFrom(us: number): void {
+    this.#send({ type: 'goOnFrom', us, branch: ++this.#branch })
+    this.#listener?.rewound(us)
+  }
+
+  linkTo(atUs: number, spanUs: number, view: string): string | undefined {
+    if (!this.#isThere || (this.#actions.length > 0 && loaded.value === undefined)) return undefined
+    const { seed, steps } = this.#link
+    const link = { seed, deeds: this.#actions, ...(steps && { steps }), view }
+    return writeLink(this.#isOpening ? link : { ...link, at: { atUs }, spanUs }, spellingNow())
+  }
+
+  #send(message: ToWorld): void {
+    this.#worker.postMessage(message)
+  }
+
+  /** Loops that never end are found in the worker, with their line. This is for what the engine does itself. Ticks are counted: a tab may sleep. */
+  #watch(listener: SourceListener): void {
+    if (++this.#silentSeconds <= silentSecondsMax) return
+    const reason = `a handler has not returned for ${silentSecondsMax} s; look for a regular expression that backtracks`
+    this.#hear(listener, { type: 'failed', reason })
+  }
+
+  #hear(listener: SourceListener, message: FromWorld): void {
+    switch (message.type) {
+      case 'batch':
+        // Once it is drawn: who draws slowly, or is hidden, has a cluster that waits.
+        requestAnimationFrame(() => this.#send({ type: 'taken' }))
+        if (message.branch !== this.#branch) return
+        this.isThere = this.#isThere
+        listener.records(message.records)
+        return listener.reached(message.nowUs)
+      case 'paced':
+        if (message.speed > openingPaceMax) this.#isOpening = false
+        return listener.paced(message.speed)
+      case 'told':
+        this.#isAwaited = false
+        return listener.told(message.text)
+      case 'did':
+        if (this.#isAwaited) listener.told('')
+        this.#isAwaited = false
+        this.#isThere = true
+        this.#actions = message.deeds
+        return
+      case 'answered':
+        this.#answers.get(message.id)?.(message.answer)
+        return void this.#answers.delete(message.id)
+      case 'faults':
+        return this.#faultsAwaited.shift()?.(message)
+      case 'failed':
+        this.stop()
+        return listener.ended(`${this.#name} stopped: ${message.reason}`)
+      case 'alive':
+        this.#silentSeconds = 0
+        this.#watchdog ??= setInterval(() => this.#watch(listener), 1000)
+        return
+      case 'over':
+        return
+    }
+  }
+}
+
+/** It is played to its end at once; then one looks at it as at a file. */
+function simSource({ sim, view, spanUs, atUs }: SimLink): Source {
+  const worker = workerOf('sim.js')
+  const order: ToSim = { type: 'sim', sim }
+  let isOver = false
+  return {
+    kind: 'file',
+    title: commandOf(sim as Case), // The worker knows which workloads there are.
+    view,
+    spanUs,
+    atUs,
+    stop: () => worker.terminate(),
+    linkTo: (us, span, shown) => (isOver ? writeLink({ sim, atUs: us, spanUs: span, view: shown }, noSpelling) : undefined),
+    start(listener) {
+      worker.onerror = event => listener.ended(`The simulation cannot run in this browser: ${event.message || 'its script did not load'}`)
+      worker.onmessage = ({ data }: { readonly data: FromWorld }) => {
+        if (data.type === 'batch') listener.records(data.records)
+        else if (data.type === 'told') listener.told(data.text)
+        else if (data.type === 'failed') listener.ended(data.reason)
+        else if (data.type === 'over') {
+          isOver = true
+          document.documentElement.dataset.traceHash = data.hash
+          listener.ended('')
+          listener.told(data.text)
+        }
+      }
+      worker.postMessage(order)
+    }
+  }
+}
+
+const workerOf = (file: string): Worker => new Worker(new URL(file, document.baseURI), { type: 'module' })
+
+/** For the first who asks. Who comes too late to start it finds that it was asked for. */
+function worldStarted(): Worker | undefined {
+  const started = globalThis as Started
+  const { world } = started
+  started.world = undefined
+  return world
+}

@@ -1,0 +1,225 @@
+// The entry point of `kabuki explore` and `explore()`. It validates the options, runs the exploration and builds the report.
+//
+// It resolves for any input and leaves no process behind. Bad input produces a report whose result is `error`.
+
+import * as fs from 'node:fs'
+import { shellWord } from '../../cluster/index.js'
+import { savedText } from '../../runtime/std/index.js'
+import {
+  type CheckOptions,
+  type KubernetesObject,
+  type RunningCluster,
+  type RunOptions,
+  readCommand,
+  readInstallation,
+  type StartOptions
+} from '../../testing/index.js'
+import { type Refusal, type Report, realTimeNotices, refusedReport, reportOf, reportText } from '../analysis/index.js'
+import { exploreWith } from './exploration.js'
+import { ExploreError } from './explore-error.js'
+import { writeFindingFiles } from './finding-files.js'
+import type { Progress } from './options.js'
+import { ReferenceCache } from './reference-cache.js'
+import { type ExploreStep, readWorkload, type Workload } from './steps.js'
+
+/** See docs/reference/explore.md for details on each option. */
+export interface ExploreOptions
+  extends Pick<RunOptions, 'crds' | 'rbac' | 'webhooks' | 'namespace' | 'env' | 'isolate' | 'inCluster' | 'clock'>,
+    Pick<CheckOptions, 'always' | 'eventually'> {
+  /** The command that starts the operator, in the form that `cluster.run` takes. */
+  readonly command: readonly string[]
+  /** The command that starts the operator's old version. It adds plans in which `command` takes over from that version. */
+  readonly upgradeFrom?: readonly string[]
+  readonly steps: ExploreStep | readonly ExploreStep[]
+  /** Creates whatever must exist before the operator starts. It is called once for each cluster. */
+  setup?(cluster: RunningCluster): unknown
+  readonly cluster?: StartOptions
+  /** Patterns for differences to ignore. */
+  readonly ignore?: readonly string[]
+  /** The path of a file with the ids of accepted findings. */
+  readonly accept?: string
+  /** The folder for each finding's log and trace. By default, none are written. */
+  readonly out?: string
+  /** A folder that keeps the reference for later explorations. It then contains Secret values. By default, nothing is kept. */
+  readonly cache?: string
+  /** The ids of the plans to run, where `*` matches anything. Default: all plans. */
+  readonly plans?: readonly string[]
+  /** Sets, changes and removes the fields of the custom objects, as their schemas allow, instead of injecting faults. */
+  readonly fields?: boolean
+  readonly forMs?: number
+  readonly patienceMs?: number
+  /** How much time passes at rest, for an operator that follows the cluster's clock. Default: a day. */
+  readonly restMs?: number
+  readonly jobs?: number
+  /** Stops the exploration early. The report contains what was found so far. */
+  readonly signal?: AbortSignal
+}
+
+export interface ExploreReport extends Report {
+  readonly ok: boolean
+  /** The report as human-readable text. */
+  readonly text: string
+}
+
+export interface CommandLine {
+  readonly isListOnly?: boolean
+  replay?(plan: string): readonly string[]
+  onProgress?(progress: Progress): void
+}
+
+const acceptBytesMax = 1 << 20
+const optionNames = [
+  ...['command', 'steps', 'crds', 'rbac', 'webhooks', 'namespace', 'env', 'isolate', 'setup', 'cluster', 'always', 'eventually', 'ignore'],
+  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster', 'cache', 'fields', 'clock', 'restMs']
+]
+
+export async function explore(options: ExploreOptions): Promise<ExploreReport> {
+  const report = await reportFor(options, {})
+  return { ...report, ok: report.result === 'passed', text: reportText(report) }
+}
+
+export async function reportFor(options: ExploreOptions, commandLine: CommandLine): Promise<Report> {
+  const beganMs = performance.now()
+  try {
+    refuseMalformed(options)
+    return await explored(options, commandLine)
+  } catch (error) {
+    return refusedReport(refusalOf(error), performance.now() - beganMs)
+  }
+}
+
+export function refusalOf(error: unknown): Refusal {
+  if (error instanceof ExploreError) return { reason: error.reason, message: error.message, advice: error.advice, output: error.output }
+  return { reason: 'input', message: error instanceof Error ? error.message : String(error), advice: '', output: '' }
+}
+
+async function explored(options: ExploreOptions, { replay, ...told }: CommandLine): Promise<Report> {
+  const { steps: given, crds, rbac, webhooks, namespace, env, isolate, inCluster, clock, setup, accept, out, ...rest } = options
+  const workload = readWorkload(given)
+  const accepted = accept === undefined ? [] : readAccepted(accept)
+  const named = {
+    crds: joined(crds, workload.crds),
+    webhooks: joined(webhooks, workload.webhooks),
+    rbac,
+    namespace,
+    env,
+    isolate,
+    inCluster,
+    clock
+  }
+  const program: RunOptions = Object.fromEntries(Object.entries(named).filter(([, value]) => value !== undefined))
+  // Report bad input before a cluster starts.
+  readCommand(rest.command, program)
+  if (rest.upgradeFrom !== undefined) readCommand(rest.upgradeFrom, program)
+  readInstallation(program)
+  if (out !== undefined) prepareFolder(out)
+  const exploration = await exploreWith({
+    ...rest,
+    ...told,
+    cache: cacheOf(options, workload, program),
+    steps: workload.steps,
+    program,
+    async setup(cluster) {
+      await setup?.(cluster)
+      await cluster.client.apply(workload.namespaces.map(name => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })))
+    }
+  })
+  const notices = [...exploration.notices, ...realTimeNotices(exploration.reference?.runs ?? [], clock)]
+  return reportOf(
+    { ...exploration, notices },
+    {
+      accepted,
+      asked: told.isListOnly === true ? 'list' : rest.plans === undefined ? 'all' : rest.plans.every(id => id === 'none') ? 'none' : 'some',
+      pointers: finding => ({
+        ...(replay && {
+          replay: replay((finding.plan ?? finding.change)?.id ?? 'none')
+            .map(shellWord)
+            .join(' ')
+        }),
+        ...(out !== undefined && writeFindingFiles(out, finding, text => notices.push(text)))
+      })
+    }
+  )
+}
+
+/** Every option is part of the key, except those that only select plans or shape the report. */
+function cacheOf(options: ExploreOptions, workload: Workload, program: RunOptions): ReferenceCache | undefined {
+  const {
+    cache,
+    plans: _,
+    forMs: _for,
+    jobs: _jobs,
+    accept: _accept,
+    out: _out,
+    signal: _signal,
+    upgradeFrom: _old,
+    fields: _fields,
+    restMs: _rest,
+    ...rest
+  } = options
+  if (cache === undefined) return undefined
+  const { words } = readCommand(options.command, program)
+  return new ReferenceCache(cache, [rest, workload, readInstallation(program)], [...words, ...Object.values(options.env ?? {})])
+}
+
+const joined = (given: RunOptions['crds'], found: readonly KubernetesObject[]): RunOptions['crds'] =>
+  found.length === 0 ? given : [...[given ?? []].flat(), ...found]
+
+/** Most modules and tests are JavaScript, where no compiler catches a misspelled option. */
+function refuseMalformed(options: ExploreOptions): void {
+  const unknown = Object.keys(options).find(name => !optionNames.includes(name))
+  if (unknown !== undefined) throw new Error(`unknown option ${unknown}; the options are ${optionNames.join(', ')}`)
+  const { command, steps, setup, ignore = [], plans = [], always = {}, eventually = {}, env = {}, jobs = 1 } = options
+  const all = (values: unknown, type: string): boolean =>
+    typeof values === 'object' && values !== null && Object.values(values).every(one => typeof one === type)
+  const areTexts = (values: unknown): boolean => Array.isArray(values) && all(values, 'string')
+  const isLength = (ms: number | undefined): boolean => ms === undefined || (Number.isFinite(ms) && ms > 0)
+  const demands = [
+    [areTexts(command) && command.length > 0, 'command must be the program and its arguments, as an array of strings'],
+    [steps !== undefined, 'steps must name a folder of manifests, or be an array of steps'],
+    [setup === undefined || typeof setup === 'function', 'setup must be a function'],
+    [areTexts(ignore) && areTexts(plans), 'ignore and plans must be arrays of strings'],
+    [
+      !areTexts(ignore) || ignore.every(one => /[^\s*]/.test(one)),
+      'an ignore pattern must not be empty or only *, because that hides every difference'
+    ],
+    [
+      all(always, 'function') && all(eventually, 'function'),
+      'always and eventually must be objects of functions, keyed by the name of the invariant'
+    ],
+    [['undefined', 'string'].includes(typeof options.cache), 'cache must be the path of a folder'],
+    [['undefined', 'boolean'].includes(typeof options.fields), 'fields must be true or false'],
+    [options.fields !== true || options.upgradeFrom === undefined, 'fields and an upgrade cannot be explored in one run: pass one of them'],
+    [all(env, 'string'), 'env must be an object of strings'],
+    [isLength(options.forMs) && isLength(options.patienceMs), 'forMs and patienceMs must be numbers above 0'],
+    [isLength(options.restMs), 'restMs must be a number above 0'],
+    [Number.isInteger(jobs) && jobs >= 1 && jobs <= jobsMax, `jobs must be a whole number from 1 to ${jobsMax}`]
+  ] as const
+  const [, broken] = demands.find(([holds]) => !holds) ?? []
+  if (broken !== undefined) throw new Error(broken)
+}
+
+export const jobsMax = 64
+
+/** The file has one id per line. `#` starts a comment. */
+function readAccepted(file: string): string[] {
+  const stats = fs.statSync(file, { throwIfNoEntry: false })
+  if (stats?.isFile() !== true) throw new Error(`file ${file} not found: create it, with one accepted finding id per line`)
+  if (stats.size > acceptBytesMax) throw new Error(`${file} is larger than ${acceptBytesMax >> 20} MiB`)
+  const lines = savedText(fs.readFileSync(file)).split(/\r\n?|\n/)
+  return lines.flatMap((line, at) => {
+    const id = line.replace(/#.*/, '').trim()
+    if (!/[\s,;'"]/.test(id)) return id || []
+    throw new Error(`${file}:${at + 1}: expected one finding id, as the report prints it; comments must start with #`)
+  })
+}
+
+/** Fails now instead of after minutes of runs. */
+function prepareFolder(out: string): void {
+  try {
+    fs.mkdirSync(out, { recursive: true })
+    fs.accessSync(out, fs.constants.W_OK)
+  } catch (error) {
+    throw new Error(`logs and traces cannot be written to ${out} (${(error as NodeJS.ErrnoException).code}): choose another folder`)
+  }
+}

@@ -1,0 +1,39 @@
+// Writes the operator's log, the trace and any manifests for a finding.
+//
+// The files are named after the finding's id, so a later exploration overwrites only the files of the same finding.
+
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
+import { hexOf, printable, sha256 } from '../../runtime/std/index.js'
+import { type Finding, traceOf } from '../analysis/index.js'
+
+const hashLength = 6
+const ownerOnly = { mode: 0o600 } // An operator may log what a Secret holds.
+
+/** A write error goes to `onFailure`, so that a full disk does not cost the user the report. */
+export function writeFindingFiles(
+  folder: string,
+  finding: Finding,
+  onFailure: (text: string) => void
+): { log?: string; trace?: string; steps?: string } {
+  const name = join(folder, `${finding.oracle}-${hexOf(sha256(finding.id)).slice(0, hashLength)}`)
+  const [log, trace] = [`${name}.log`, `${name}.trace`]
+  try {
+    writeFileSync(log, logOf(finding), ownerOnly)
+    writeFileSync(trace, traceOf(finding), ownerOnly)
+    if (finding.manifests === undefined) return { log, trace }
+    const [first, second] = finding.manifests
+    writeFileSync(`${name}.yaml`, [first, second, first].join('---\n'), ownerOnly)
+    return { log, trace, steps: `${name}.yaml` }
+  } catch (error) {
+    onFailure(`Could not write the log and trace ${name}: ${(error as Error).message}`)
+    return {}
+  }
+}
+
+/** The log starts with kabuki's actions, with timestamps to compare with the operator's own. */
+function logOf({ id, run }: Finding): string {
+  const head = [id, ...run.marks.map(({ atMs, text }) => `${new Date(atMs).toISOString()} ${text}`)]
+  return printable(`${head.map(line => `# ${line}\n`).join('')}\n${stripVTControlCharacters(run.log).replaceAll('\r\n', '\n')}`)
+}

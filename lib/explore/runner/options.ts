@@ -1,0 +1,78 @@
+// The types of an exploration's options, progress events and result.
+
+import type { CheckOptions, KubernetesObject, RunningCluster, RunOptions, StartOptions } from '../../testing/index.js'
+import type { Finding, Plan, Reference, RightsReport } from '../analysis/index.js'
+import type { ReferenceCache } from './reference-cache.js'
+
+export type Step =
+  | { readonly name: string; readonly objects: readonly KubernetesObject[] }
+  /** `run` is retried after a transient API error, for example while a webhook is down. */
+  | { readonly name: string; run(cluster: RunningCluster): unknown }
+
+export interface SearchOptions extends Pick<CheckOptions, 'always' | 'eventually'> {
+  readonly steps: readonly Step[]
+  readonly command: readonly string[]
+  readonly upgradeFrom?: readonly string[]
+  readonly program?: RunOptions
+  readonly cluster?: StartOptions
+  /** Called once for each cluster, before the operator starts. What it creates is never deleted. */
+  setup?(cluster: RunningCluster): unknown
+  readonly ignore?: readonly string[]
+  /** The total time limit, including learning and confirming. */
+  readonly forMs?: number
+  readonly jobs?: number
+  /** The ids of the plans to run, where `*` matches anything. `none` stands for a few runs without a fault. */
+  readonly plans?: readonly string[]
+  /** Edits the fields of the custom objects instead of injecting faults. */
+  readonly fields?: boolean
+  /** How long an idle operator gets to fix a difference before it becomes a finding. */
+  readonly patienceMs?: number
+  /** How much time a `rest` plan lets pass. */
+  readonly restMs?: number
+  /** Learns and lists the plans, but runs none of them. */
+  readonly isListOnly?: boolean
+  readonly cache?: ReferenceCache | undefined
+  readonly signal?: AbortSignal
+  onProgress?(progress: Progress): void
+}
+
+export type Progress =
+  /** `why` is set when learning starts over. */
+  | { readonly type: 'learning'; readonly runs: number; readonly why?: string }
+  | { readonly type: 'notice'; readonly text: string }
+  | { readonly type: 'planned'; readonly plans: number; readonly reference: Reference }
+  | {
+      readonly type: 'played'
+      readonly done: number
+      readonly plans: number
+      readonly alarms: number
+      readonly confirming: number
+      /** An estimate for all of the remaining work, even if the time limit comes first. */
+      readonly leftMs: number
+      /** The time until that limit. */
+      readonly limitMs: number
+    }
+  | { readonly type: 'found'; readonly finding: Finding }
+
+export interface Exploration {
+  readonly ended: 'done' | 'time' | 'interrupted'
+  /** Undefined if the exploration stopped during learning. */
+  readonly reference: Reference | undefined
+  /** In the order they run. */
+  readonly plans: readonly PlanResult[]
+  readonly findings: readonly Finding[]
+  readonly notices: readonly string[]
+  /** With `fields`, the fields for which the API accepted no value. */
+  readonly rejectedFields?: readonly string[]
+  /** Set only if the operator ran with its own roles. */
+  readonly rights?: RightsReport
+  readonly ms: number
+}
+
+export interface PlanResult {
+  readonly plan: Pick<Plan, 'id' | 'text' | 'step' | 'lastStep' | 'skips'> & { readonly field?: string }
+  /** `undecided` means that the runner failed, or that there was no time to confirm an alarm. `why` says which. */
+  readonly outcome: 'passed' | 'alarm' | 'not-fired' | 'undecided' | 'not-played'
+  readonly ms: number
+  readonly why?: string
+}

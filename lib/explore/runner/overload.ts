@@ -1,0 +1,50 @@
+// Tells kabuki's own failures from problems with the user's input, and measures whether the machine is overloaded.
+
+import { NotRunning } from '../../io/control/node/index.js'
+import { ApiError } from '../../testing/index.js'
+import { ExploreError } from './explore-error.js'
+
+/** What kabuki's client, its control socket and its components say when their counterpart is too slow or gone. */
+const timeouts =
+  /socket hang up|ECONNRESET|EPIPE|^aborted$|no response (with)?in \d+ ms|no answer from \S+ in time|written in time|: timeout, |does not (respond|report)|etcdserver: .*timed out/
+/** Bad input can cause these too, such as a CRD that is never established, or a step that waits for a broken operator. */
+const waits = /has not settled after|did not meet the condition within|not ready (after|within)/
+const workMs = 30
+const measureMsMax = 300
+/** Below this share of a core, timeouts of a few seconds begin to expire. */
+const shareMin = 0.3
+
+/** An error may be wrapped in one that names the file that was being applied. */
+const causeOf = (error: unknown): unknown => (error instanceof Error && error.cause instanceof Error ? causeOf(error.cause) : error)
+
+export function isOwnFailure(error: unknown): boolean {
+  const cause = causeOf(error)
+  // The operator's webhooks are the user's.
+  if (!(cause instanceof Error) || cause instanceof ExploreError || /webhook/.test(cause.message)) return false
+  // An eviction that a disruption budget forbids also gets 429.
+  if (cause instanceof ApiError)
+    return cause.status === 504 || (cause.status >= 429 && (timeouts.test(cause.message) || /too many requests/i.test(cause.message)))
+  return cause instanceof NotRunning || timeouts.test(cause.message)
+}
+
+/** For an error that ends a whole run or the start of a cluster. */
+export const isCausedByLoad = (error: unknown): boolean =>
+  isOwnFailure(error) || (waits.test(String(causeOf(error))) && overloadText() !== undefined)
+
+/** Undefined if the machine is not overloaded. This tries to use a core, because the load average ignores a container's quota. */
+export function overloadText(): string | undefined {
+  const [beganMs, before] = [performance.now(), process.cpuUsage()]
+  let usedMs = 0
+  while (usedMs < workMs && performance.now() - beganMs < measureMsMax) {
+    const { user, system } = process.cpuUsage(before)
+    usedMs = (user + system) / 1_000
+  }
+  const share = usedMs / (performance.now() - beganMs)
+  return share < shareMin ? `The machine is overloaded: a process gets only ${Math.ceil(100 * share)}% of a core.` : undefined
+}
+
+export function ownFailure(error: unknown, times: number): ExploreError {
+  const message = `kabuki's own cluster failed ${times} times, which is not caused by your input: ${(causeOf(error) as Error).message}`
+  const advice = `${overloadText() ?? 'The machine may be short of CPU or memory.'} Stop other work, or pass a lower --jobs.`
+  return new ExploreError('overloaded', message, advice)
+}

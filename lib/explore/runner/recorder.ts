@@ -1,0 +1,152 @@
+// Follows a cluster through one run. It reads the changes from the store, and the requests from the API server's history.
+
+import { Past, type StoredChange } from '../../checkers/index.js'
+import type { PastReply } from '../../cluster/index.js'
+import { callControl, controlSocketPath } from '../../io/control/node/index.js'
+import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
+import type { ApiObject } from '../../kubernetes/object/index.js'
+import { type CheckOptions, changesOf, type KubernetesObject, type RunningCluster } from '../../testing/index.js'
+import { type Change, isBackground, type Phase, resourceOf } from '../analysis/index.js'
+import { isOwnFailure } from './overload.js'
+
+/** The state that `reset()` restores. */
+export type Baseline = readonly StoredChange<KubernetesObject>[]
+
+/** How much had been recorded when a phase began. */
+export interface Position {
+  readonly asked: number
+  readonly changes: number
+}
+
+const answerTimeoutMs = 60_000
+const pastTriesMax = 3
+const background = /^\/registry\/(leases|events)\//
+const reads = ['get', 'list', 'watch']
+const switchingProtocols = 101
+/** The limit for one step. An operator that polls never stops reading. */
+const readsMax = 500
+
+/** A starved store misses the deadline for this read, and asking again is cheaper than repeating the run. */
+function pastOf(cluster: RunningCluster, after?: number, tries = pastTriesMax): Promise<PastReply> {
+  const reply = callControl(
+    controlSocketPath(cluster.dataDir),
+    { method: 'past', params: { after } },
+    answerTimeoutMs
+  ) as Promise<PastReply>
+  return reply.catch(error => (tries > 1 && isOwnFailure(error) ? pastOf(cluster, after, tries - 1) : Promise.reject(error)))
+}
+
+export const baselineOf = async (cluster: RunningCluster): Promise<Baseline> => changesOf(await pastOf(cluster))
+
+export class Recorder {
+  /** Tracks all objects, and checks the user's `always` invariants on them. */
+  readonly past: Past<KubernetesObject>
+  /** All of the operator's requests, including reads. */
+  readonly asked: HistoryEntry[] = []
+  /** The writes of all clients. */
+  readonly history: HistoryEntry[] = []
+  readonly changes: Change[] = []
+  /** The Secrets that existed before the run. */
+  readonly secrets: readonly ApiObject[]
+  /** The idle time that the run has skipped. */
+  skippedMs = 0
+  readonly #cluster: RunningCluster
+  readonly #group: string
+  readonly #stored: Map<string, KubernetesObject | undefined>
+  readonly #touched = new Map<string, ApiObject>()
+  /** Kubelets write their nodes all the time, so a node counts only once the operator has written it. */
+  readonly #writtenNodes = new Set<string>()
+  #sequence = 0
+
+  constructor(cluster: RunningCluster, group: string, baseline: Baseline, since: number, always: CheckOptions['always'] = {}) {
+    this.#cluster = cluster
+    this.#group = group
+    this.#stored = new Map(baseline.map(({ key, object }) => [key, object]))
+    this.secrets = baseline.flatMap(({ object }) => (object?.kind === 'Secret' ? [object] : []))
+    this.past = new Past(always)
+    this.past.begin(baseline, since)
+  }
+
+  /** The time that waits are measured in. */
+  get nowMs(): number {
+    return performance.now() + this.skippedMs
+  }
+
+  get revision(): number {
+    return this.past.now.revision
+  }
+
+  get position(): Position {
+    return { asked: this.asked.length, changes: this.changes.length }
+  }
+
+  /** Catches up with the cluster. */
+  async pull(): Promise<void> {
+    for (const entry of await this.#cluster.history({ after: this.#sequence, reads: true })) {
+      this.#sequence = entry.sequence
+      const isOperator = entry.groups.includes(this.#group)
+      if (isOperator) this.asked.push(entry)
+      if (!isRead(entry)) this.history.push(entry)
+      if (isOperator && entry.changed && entry.resource === 'nodes') this.#writtenNodes.add(entry.name)
+    }
+    for (let more = true; more; ) {
+      const reply = await pastOf(this.#cluster, this.revision)
+      const changes = changesOf({ ...reply, changes: reply.changes.filter(({ key }) => !background.test(key)) })
+      this.past.take(changes, reply.revision)
+      for (const change of changes) this.#take(change)
+      more = reply.more
+    }
+  }
+
+  since(from: Position): Pick<Phase, 'requests' | 'changes' | 'commands' | 'objects'> {
+    const asked = this.asked.slice(from.asked)
+    return {
+      requests: asked.filter(entry => hasFailed(entry) || !(isRead(entry) || isBackground(entry) || entry.command !== undefined)),
+      commands: asked.filter(({ command, code }) => command !== undefined && code === switchingProtocols),
+      changes: this.changes.slice(from.changes),
+      objects: [...this.#touched.values()]
+    }
+  }
+
+  readsSince(from: Position): HistoryEntry[] {
+    const reads = this.asked.slice(from.asked).filter(entry => isRead(entry) && entry.verb !== 'watch' && !isBackground(entry))
+    return reads.slice(0, readsMax)
+  }
+
+  /** Returns the resources of the operator's successful requests that match `isWanted`, starting at index `from`. */
+  resources(isWanted: (entry: HistoryEntry) => boolean, from = 0): string[] {
+    const entries = this.asked.slice(from).filter(entry => entry.code === 200 && !isBackground(entry) && isWanted(entry))
+    return [...new Set(entries.map(resourceOf))]
+  }
+
+  /** Recomputes the value only after something new has been recorded. */
+  cached<T>(compute: () => T): () => T {
+    let known: { readonly count: number; readonly value: T } | undefined
+    return () => {
+      const count = this.history.length + this.changes.length
+      if (known?.count !== count) known = { count, value: compute() }
+      return known.value
+    }
+  }
+
+  #take({ key, revision, object }: StoredChange<KubernetesObject>): void {
+    const before = this.#stored.get(key)
+    this.#stored.set(key, object)
+    const last = object ?? before
+    if (last === undefined) return
+    if (last.kind === 'Node' && last.apiVersion === 'v1' && !this.#writtenNodes.has(last.metadata.name ?? '')) return
+    if (object === undefined) this.#touched.delete(key)
+    else this.#touched.set(key, object)
+    this.changes.push({
+      key,
+      revision,
+      object: last,
+      type: object === undefined ? 'deleted' : before === undefined ? 'created' : 'updated'
+    })
+  }
+}
+
+const hasFailed = (entry: HistoryEntry): boolean =>
+  entry.denied !== undefined || (entry.fault !== undefined && entry.code === 500 && !isBackground(entry))
+
+const isRead = ({ verb, command, denied }: HistoryEntry): boolean => reads.includes(verb) && command === undefined && denied === undefined

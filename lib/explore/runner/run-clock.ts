@@ -1,0 +1,47 @@
+// Skips the time in which a run only waits, if the operator follows the cluster's clock.
+
+import type { SkipParams, SkipReply } from '../../cluster/index.js'
+import { callControl, controlSocketPath } from '../../io/control/node/index.js'
+import type { RunningCluster } from '../../testing/index.js'
+import type { Recorder } from './recorder.js'
+import type { Supervision } from './supervision.js'
+
+/** Calls are kept short, because the runner must react to its faults and to an abort. */
+const callMs = 300
+const answerTimeoutMs = 60_000
+
+export class RunClock {
+  readonly #cluster: RunningCluster
+  readonly #recorder: Recorder
+  readonly #operator: Supervision
+  #isFollowed: boolean | undefined
+
+  constructor(cluster: RunningCluster, recorder: Recorder, operator: Supervision) {
+    this.#cluster = cluster
+    this.#recorder = recorder
+    this.#operator = operator
+  }
+
+  get isFollowed(): boolean {
+    return this.#isFollowed === true
+  }
+
+  /** A program connects to the clock before its first request, so one question after that settles it. */
+  async check(): Promise<boolean> {
+    const { leader } = this.#operator
+    const { pid } = leader
+    if (this.#isFollowed !== undefined || pid === undefined || this.#recorder.asked.length === 0) return this.isFollowed
+    const follows = await leader.followsClock()
+    if (follows || leader.pid === pid) this.#isFollowed = follows
+    return this.isFollowed
+  }
+
+  /** Skips up to `ms` of idle time. It skips nothing while a process of the operator is starting or has just exited. */
+  async skip(ms: number, options: Pick<SkipParams, 'steps' | 'untilRequest' | 'stepMsMax'>): Promise<SkipReply> {
+    const params: SkipParams = { ...options, ms: Math.ceil(ms), forMs: callMs, users: this.#operator.expectedUsers }
+    const socket = controlSocketPath(this.#cluster.dataDir)
+    const reply = (await callControl(socket, { method: 'skipIdle', params }, answerTimeoutMs)) as SkipReply
+    this.#recorder.skippedMs += reply.skippedMs
+    return reply
+  }
+}

@@ -1,0 +1,152 @@
+// Reads the user's steps from manifest files or values. Invalid steps are rejected, with their file name, before a cluster starts.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { objectsIn, readDocuments } from '../../kubernetes/yaml/index.js'
+import { savedText } from '../../runtime/std/index.js'
+import type { KubernetesObject, RunningCluster } from '../../testing/index.js'
+import type { Step } from './options.js'
+
+/** The path of a manifest file or folder, or a single step. */
+export type ExploreStep =
+  | string
+  | { readonly name: string; readonly apply: string | KubernetesObject | readonly KubernetesObject[] }
+  | { readonly name: string; run(cluster: RunningCluster): unknown }
+
+export interface Workload {
+  readonly steps: readonly Step[]
+  /** CRDs and webhooks found in the steps are installed before the operator starts. */
+  readonly crds: readonly KubernetesObject[]
+  readonly webhooks: readonly KubernetesObject[]
+  /** The namespaces that objects use but no step creates. */
+  readonly namespaces: readonly string[]
+}
+
+const stepsMax = 50
+const objectsMax = 1_000
+const fileBytesMax = 16 << 20
+const nameLengthMax = 60
+/** The runner adds steps with these names. */
+const addedNames = ['start', 'delete', 'delete-rest', 'again']
+const manifestName = /^[^.].*\.(ya?ml|json)$/i
+const kustomizationName = /^kustomization\.ya?ml$/i
+
+export const isModule = (file: string): boolean => /\.[cm]?[jt]s$/i.test(file)
+
+const isCrd = ({ kind }: KubernetesObject): boolean => kind === 'CustomResourceDefinition'
+const isWebhook = ({ kind }: KubernetesObject): boolean => /^(Mutating|Validating)WebhookConfiguration$/.test(kind)
+
+export function readWorkload(given: ExploreStep | readonly ExploreStep[]): Workload {
+  const read = [given].flat().flatMap(stepsOf)
+  const objects = read.flatMap(step => ('objects' in step ? step.objects : []))
+  if (objects.length > objectsMax) throw new Error(`the steps have ${objects.length} objects; at most ${objectsMax} are supported`)
+  const steps = uniquelyNamed(read.flatMap(splitAtRepeats))
+  if (steps.length === 0) throw new Error('the steps have nothing to apply: add an object for the operator to work on')
+  if (steps.length > stepsMax) throw new Error(`there are ${steps.length} steps; at most ${stepsMax} are supported`)
+  const made = new Set(objects.filter(({ kind }) => kind === 'Namespace').map(({ metadata }) => metadata.name))
+  const namespaces = [...new Set(objects.flatMap(({ metadata }) => metadata.namespace || []))].filter(name => !made.has(name))
+  return { steps, crds: objects.filter(isCrd), webhooks: objects.filter(isWebhook), namespaces }
+}
+
+function stepsOf(step: ExploreStep, at: number): Step[] {
+  if (typeof step === 'string') return filesAt(step).map(stepInFile)
+  const { name, apply, run, ...rest } = { ...step } as Record<string, unknown>
+  const isWhole = (apply === undefined ? typeof run === 'function' : run === undefined) && Object.keys(rest).length === 0
+  if (typeof name !== 'string' || !isWhole) throw new Error(`step ${at + 1} must be a path, { name, apply } or { name, run(cluster) }`)
+  if ('run' in step && apply === undefined) return [{ name, run: cluster => step.run(cluster) }]
+  return [{ name, objects: within(`step ${name}`, () => manifestsIn(typeof apply === 'string' ? readDocuments(apply) : [apply])) }]
+}
+
+// Files -----------------------------------------------------------------------------------------------
+
+/** Picks the same files from a folder as `kubectl apply -f`. The sort is numeric, so `10-a` comes after `9-b`. */
+function filesAt(given: string): string[] {
+  const stats = fs.statSync(given, { throwIfNoEntry: false })
+  if (stats === undefined) throw new Error(`${given} not found: the steps must be a folder of manifests, a manifest or a JS module`)
+  if (!stats.isDirectory()) return [given]
+  const all = fs.readdirSync(given)
+  for (const name of all.filter(name => kustomizationName.test(name))) refuseChanges(path.join(given, name))
+  const names = all.filter(name => manifestName.test(name) && !kustomizationName.test(name))
+  const module = all.find(isModule)
+  const instead = module === undefined ? 'put a sample object there' : `to use a module, pass its file: ${path.join(given, module)}`
+  if (names.length === 0) throw new Error(`${given} has no .yaml, .yml or .json file: ${instead}`)
+  return names.sort(byName).map(name => path.join(given, name))
+}
+
+const collator = new Intl.Collator('en', { numeric: true })
+
+/** Compares names without their extensions, so that `web.yaml` comes before `web-2.yaml`. */
+const byName = (a: string, b: string): number => collator.compare(path.parse(a).name, path.parse(b).name) || collator.compare(a, b)
+
+/** The kustomization in kubebuilder's `config/samples` only lists files. One that modifies them must not be ignored silently. */
+function refuseChanges(file: string): void {
+  const fields = within(file, () => Object.entries(documentsIn(file)[0] ?? {}))
+  const [change] = fields.find(([name, value]) => value !== null && !['apiVersion', 'kind', 'metadata', 'resources'].includes(name)) ?? []
+  if (change === undefined) return
+  throw new Error(`${file} sets ${change}, which steps do not support: pass the output of \`kubectl kustomize ${path.dirname(file)}\``)
+}
+
+const stepInFile = (file: string): Step => ({ name: path.parse(file).name, objects: within(file, () => manifestsIn(documentsIn(file))) })
+
+function documentsIn(file: string): readonly unknown[] {
+  if (isModule(file)) throw new Error('a module defines all the steps: pass it to the command on its own, or import it in a test')
+  const stats = fs.statSync(file)
+  if (!stats.isFile()) throw new Error('not a regular file')
+  if (stats.size > fileBytesMax) throw new Error(`it is larger than ${fileBytesMax >> 20} MiB`)
+  return readDocuments(savedText(fs.readFileSync(file)))
+}
+
+function within<T>(place: string, read: () => T): T {
+  try {
+    return read()
+  } catch (error) {
+    throw new Error(`${place}: ${(error as Error).message}`, { cause: error })
+  }
+}
+
+// Objects ---------------------------------------------------------------------------------------------
+
+function manifestsIn(documents: readonly unknown[]): KubernetesObject[] {
+  const found = objectsIn(documents.flat()) as Partial<KubernetesObject>[]
+  return found.map((object, at) => {
+    const which = found.length === 1 ? 'it' : `object ${at + 1}`
+    if (typeof object !== 'object' || object === null) throw new Error(`${which} is not a Kubernetes object`)
+    const lacked = ['apiVersion', 'kind'].find(field => typeof object[field] !== 'string')
+    if (lacked !== undefined) throw new Error(`${which} has no ${lacked}`)
+    // The output of `kubectl get -o yaml` has these fields, and other clusters reject them.
+    const { uid: _, resourceVersion: __, managedFields: ___, creationTimestamp: ____, ...metadata } = object.metadata ?? {}
+    if ((metadata.name ?? '') === '') throw new Error(`${which} has no metadata.name, which server-side apply requires`)
+    for (const field of ['name', 'namespace'])
+      if (typeof (metadata[field] ?? '') !== 'string')
+        throw new Error(`${which} has a metadata.${field} that is not a string: put it in quotes`)
+    return { ...object, metadata } as KubernetesObject
+  })
+}
+
+/** A new step begins where a file repeats an object. Otherwise the operator might never see the first version. */
+function splitAtRepeats(step: Step): Step[] {
+  if (!('objects' in step)) return [step]
+  const parts: Map<string, KubernetesObject>[] = []
+  for (const object of step.objects.filter(object => !isCrd(object) && !isWebhook(object))) {
+    const key = `${object.kind} ${object.metadata.namespace || 'default'} ${object.metadata.name}`
+    if (parts.at(-1)?.has(key) !== false) parts.push(new Map())
+    parts.at(-1)?.set(key, object)
+  }
+  return parts.map(part => ({ name: step.name, objects: [...part.values()] }))
+}
+
+/** Step names appear in plan ids, which users type into shells. */
+function uniquelyNamed(steps: readonly Step[]): Step[] {
+  const taken = new Set(addedNames)
+  return steps.map(step => {
+    const words = step.name
+      .normalize('NFKD')
+      .replace(/\p{M}/gu, '')
+      .match(/[\w.-]+/g) ?? ['step']
+    const plain = words.join('-').slice(0, nameLengthMax)
+    let name = plain
+    for (let number = 2; taken.has(name); number++) name = `${plain}-${number}`
+    taken.add(name)
+    return { ...step, name }
+  })
+}

@@ -1,0 +1,149 @@
+// Builds the plans of `--fields` from the schemas of the user's custom objects.
+//
+// Each value is first sent as a dry run, while the operator is running. So the schema, its rules and the webhooks all accept it.
+
+import { type ApiObject, deepEqual } from '../../../kubernetes/object/index.js'
+import { fitted, matchesGlob } from '../../../runtime/std/index.js'
+import { ApiError, type Client, type KubernetesObject } from '../../../testing/index.js'
+import { type Edit, edited, editsMax, editsOf, type FieldSchema, mergePatchOf, pathText } from '../../analysis/index.js'
+import { ExploreError } from '../explore-error.js'
+import type { SearchOptions, Step } from '../options.js'
+import type { Pool } from '../pool.js'
+import { freshSteps, objectsIn, routesBetween, type UpdatePlan } from './update-plans.js'
+
+export interface FieldPlans {
+  readonly plans: readonly UpdatePlan[]
+  /** The fields for which the API accepted no value. */
+  readonly rejected: readonly string[]
+}
+
+interface Subject {
+  readonly object: KubernetesObject
+  readonly schema: FieldSchema
+  /** The object's URL path. */
+  readonly path: string
+  /** Its spec as the server stores it, with defaults. */
+  readonly stored: object
+}
+
+interface Candidate {
+  readonly id: string
+  readonly field: string
+  readonly subject: Subject
+  readonly edit: Edit
+}
+
+const hastyQuietMs = 500
+const dryRunsAtOnce = 4
+const valueLengthMax = 100
+const pausing = /paus|suspend|hibernat|managed|reconcil/i
+
+export async function fieldPlansOf(pool: Pool, options: SearchOptions, signal: AbortSignal): Promise<FieldPlans> {
+  const steps = freshSteps(options.steps)
+  let screening: Promise<FieldPlans> | undefined
+  const screen: Step = {
+    name: 'dry runs',
+    async run({ client }) {
+      screening = screened(client, options)
+      await screening.catch(error => (error instanceof ExploreError ? undefined : Promise.reject(error)))
+    }
+  }
+  const { run } = await pool.run(() => ({ route: { steps: [...steps, screen] }, patienceMs: hastyQuietMs }), 'first', signal)
+  if (screening !== undefined) return screening
+  const message = `the objects cannot be created in their last version: ${run.steps.at(-1)?.refusal ?? 'the operator exits'}`
+  throw new ExploreError('step-refused', message, '--fields starts from that version. Pass only the first step.', run.log)
+}
+
+async function screened(client: Client, { steps, plans: patterns = [] }: SearchOptions): Promise<FieldPlans> {
+  const all = candidatesOf(await subjectsOf(client, steps))
+  const chosen = all.filter(({ id }) => patterns.some(pattern => matchesGlob(pattern, id)))
+  const candidates = chosen.length > 0 ? chosen : all
+  const accepted = new Map<Candidate, readonly unknown[]>()
+  const rejections: string[] = []
+  const queue = candidates.values()
+  const work = async (): Promise<void> => {
+    for (const candidate of queue) accepted.set(candidate, await acceptedValues(client, candidate, rejections))
+  }
+  await Promise.all(Array.from({ length: dryRunsAtOnce }, work))
+  const plans = candidates.flatMap(candidate => planOf(steps, candidate, accepted.get(candidate) ?? []))
+  if (plans.length === 0) {
+    const message = `the API rejects every change to a single field${rejections[0] === undefined ? '' : `, as in: ${rejections[0]}`}`
+    throw new ExploreError('no-fields', message, 'Write the updates as steps, and omit --fields. Steps can change several fields at once.')
+  }
+  const tried = new Set(plans.map(({ field }) => field))
+  return { plans, rejected: [...new Set(candidates.map(({ field }) => field))].filter(field => !tried.has(field)) }
+}
+
+const specOf = ({ metadata: _, status: __, ...rest }: KubernetesObject): object => rest
+
+/** The definitions come from the cluster, because some operators install their own. */
+async function subjectsOf(client: Client, steps: readonly Step[]): Promise<Subject[]> {
+  const definitions = await client.list('apiextensions.k8s.io/v1', 'CustomResourceDefinition')
+  const subjects = objectsIn(freshSteps(steps)).flatMap(object => {
+    const { apiVersion, kind, metadata } = object
+    const spec = definitions.find(one => one.spec.names.kind === kind && apiVersion.startsWith(`${one.spec.group}/`))?.spec
+    if (spec === undefined) return []
+    const schema = spec.versions.find(({ name }: { name: string }) => apiVersion.endsWith(`/${name}`))?.schema?.openAPIV3Schema ?? {}
+    const namespace = spec.scope === 'Namespaced' ? `namespaces/${metadata.namespace || 'default'}/` : ''
+    return { object, schema, path: `/apis/${apiVersion}/${namespace}${spec.names.plural}/${encodeURIComponent(metadata.name ?? '')}` }
+  })
+  if (subjects.length > 0)
+    return Promise.all(subjects.map(async one => ({ ...one, stored: specOf(await client.request('GET', one.path)) })))
+  throw new ExploreError('no-fields', 'no step applies a custom object', '--fields needs a sample of a kind that a CRD defines.')
+}
+
+function candidatesOf(subjects: readonly Subject[]): Candidate[] {
+  const uses = new Map<string, number>()
+  const candidates = subjects.flatMap(subject =>
+    editsOf(subject.object, subject.schema).map((edit): Candidate => {
+      const { kind, metadata } = subject.object
+      const id = ['field', metadata.name ?? '', edit.path.join('.'), edit.how].map(word => word.replaceAll(/[^\w.-]/g, '_')).join(':')
+      const use = (uses.get(id) ?? 0) + 1
+      uses.set(id, use)
+      return { id: use === 1 ? id : `${id}+${use}`, field: `${subjects.length > 1 ? `${kind} ` : ''}${pathText(edit.path)}`, subject, edit }
+    })
+  )
+  if (candidates.length > 0) return candidates.sort((a, b) => a.edit.rank - b.edit.rank).slice(0, editsMax)
+  throw new ExploreError(
+    'no-fields',
+    `the schema of ${[...new Set(subjects.map(({ object }) => object.kind))].join(' and ')} has no field with a type`,
+    'Describe the fields under `properties` in the CRD, or write the updates as steps and omit --fields.'
+  )
+}
+
+/** Returns as many values as the edit needs, or fewer. A value that the server turns into what it already stores changes nothing. */
+async function acceptedValues(client: Client, { subject, edit }: Candidate, rejections: string[]): Promise<unknown[]> {
+  const { object, schema, path, stored } = subject
+  const accepted: unknown[] = []
+  for (const value of edit.values) {
+    try {
+      const patch = mergePatchOf(object, edited(object, schema, edit.path, value))
+      if (!deepEqual(stored, specOf(await client.request('PATCH', `${path}?dryRun=All`, patch, 'application/merge-patch+json'))))
+        accepted.push(value)
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error
+      // A webhook that crashes on a value has a bug, which the plan will show.
+      if (error.status >= 500 || /\bpanic\b/.test(error.message)) accepted.push(value)
+      else rejections.push(error.message)
+    }
+    if (accepted.length === (edit.isBetweenValues ? 2 : 1)) break
+  }
+  return accepted
+}
+
+function planOf(steps: readonly Step[], { id, field, subject, edit }: Candidate, values: readonly unknown[]): UpdatePlan | [] {
+  if (values.length < (edit.isBetweenValues ? 2 : 1)) return []
+  const { object, schema } = subject
+  const withValue = (value: unknown): ApiObject => edited(object, schema, edit.path, value)
+  const versions = () => [edit.isBetweenValues ? withValue(values[0]) : object, withValue(values.at(-1))] as const
+  const facts = { isGuess: edit.isGuess === true, isPausing: pausing.test(String(edit.path.at(-1))) }
+  const routesFor = (those: ReturnType<typeof versions>) => routesBetween(steps, those, facts)
+  const [first, last] = [values[0], values.at(-1)].map(value => fitted(JSON.stringify(value) ?? '', valueLengthMax))
+  const change = edit.how === 'remove' ? 'is removed' : edit.isBetweenValues ? `changes from ${first} to ${last}` : `is set to ${last}`
+  return {
+    ...{ id, field, isNeutral: edit.how === 'empty' || edit.how === 'remove', step: steps.at(-1)?.name ?? '' },
+    text: `${pathText(edit.path)} of ${object.kind} ${object.metadata.name} ${change}`,
+    routes: () => routesFor(versions()),
+    sample: { versions, schema, routesFor }
+  }
+}

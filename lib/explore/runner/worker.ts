@@ -1,0 +1,127 @@
+// A worker is one cluster with the operator installed, and executes one run at a time. Between runs the order is kill, reset, start,
+// because an operator that survives a reset keeps creating children.
+
+import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
+import { type Program, type RunningCluster, type StartOptions, startCluster } from '../../testing/index.js'
+import type { Run } from '../analysis/index.js'
+import { faults } from './faults.js'
+import type { SearchOptions } from './options.js'
+import { type Baseline, baselineOf, Recorder } from './recorder.js'
+import type { RunSpec } from './run-record.js'
+import { type RunEnvironment, Runner } from './runner.js'
+
+export interface RunResult {
+  readonly run: Run
+  /** All of the operator's requests, including reads. */
+  readonly asked: readonly HistoryEntry[]
+  readonly lateWrites: number
+  /** The ports that the operator listened on at the end, and that a second process could not use. */
+  readonly fixedPorts: readonly number[]
+}
+
+/** Pods take a moment to start and to end, as real ones do. That costs no real time, since `settled()` skips it. */
+const clusterDefaults: StartOptions = {
+  nodes: 1,
+  runtime: 'simulated',
+  loopbackPods: true,
+  threads: 'one',
+  nodeThreads: 'one',
+  podDelayMs: 2_000
+}
+
+export class Worker implements RunEnvironment {
+  readonly cluster: RunningCluster
+  readonly operator: Program
+  readonly options: SearchOptions
+  /** Set when a user's step is still running and would interfere with the next run. */
+  isSpent = false
+  readonly #baseline: Baseline
+  #standby: Program | undefined
+  #old: Program | undefined
+
+  private constructor(cluster: RunningCluster, operator: Program, options: SearchOptions, baseline: Baseline) {
+    this.cluster = cluster
+    this.operator = operator
+    this.options = options
+    this.#baseline = baseline
+  }
+
+  static async start(options: SearchOptions): Promise<Worker> {
+    const cluster = await startCluster({ ...clusterDefaults, ...options.cluster })
+    try {
+      if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}]) // Real containers have the commands.
+      await makeObliging(cluster, options.cluster?.nodes === undefined)
+      const operator = await cluster.run(options.command, { ...options.program, ...clockOf(options), start: false })
+      await options.setup?.(cluster)
+      await cluster.settled()
+      await cluster.remember()
+      return new Worker(cluster, operator, options, await baselineOf(cluster))
+    } catch (error) {
+      await cluster.stop()
+      throw error
+    }
+  }
+
+  async standby(): Promise<Program> {
+    this.#standby ??= await this.operator.replica({ start: false })
+    return this.#standby
+  }
+
+  async oldVersion(): Promise<Program> {
+    this.#old ??= await this.operator.replica({ start: false, command: this.options.upgradeFrom as readonly string[] })
+    return this.#old
+  }
+
+  async run(spec: RunSpec, signal: AbortSignal): Promise<RunResult> {
+    const since = await this.cluster.reset({ clock: true, faults: true })
+    const recorder = new Recorder(this.cluster, this.operator.group, this.#baseline, since, this.options.always)
+    const runner = new Runner(this, recorder, spec, signal)
+    try {
+      await runner.putWatchesAhead()
+      await runSteps(runner, spec)
+      const fixedPorts = spec.plan === undefined ? this.operator.fixedPorts() : []
+      const asked = recorder.asked.filter(({ user }) => user !== this.#old?.user)
+      return { run: runner.run, asked, lateWrites: runner.lateWrites, fixedPorts }
+    } finally {
+      this.isSpent = runner.record.isApplying
+      await Promise.all([this.operator.kill(), this.#standby?.kill(), this.#old?.kill()])
+    }
+  }
+
+  stop(): Promise<void> {
+    return this.cluster.stop()
+  }
+}
+
+/** Real containers keep real time, so skipping time would use up their probes and grace periods. */
+function clockOf({ cluster, program }: SearchOptions): { readonly clock?: false } {
+  if (cluster?.runtime !== 'runc') return {}
+  if (program?.clock) throw new Error("real containers cannot follow the cluster's clock: omit --clock or --runtime runc")
+  return { clock: false }
+}
+
+/** Samples are written for real clusters, so their volumes must be expandable and their pods must fit. */
+async function makeObliging(cluster: RunningCluster, mayReplaceNode: boolean): Promise<void> {
+  await cluster.client.patch({
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: 'standard' },
+    allowVolumeExpansion: true
+  })
+  if (!mayReplaceNode) return
+  await cluster.nodes.add({ capacity: { cpu: '1000', memory: '4Ti', pods: 250 } })
+  await cluster.nodes.remove('worker-1')
+}
+
+async function runSteps(runner: Runner, { plan }: RunSpec): Promise<void> {
+  const runNext = async (): Promise<void> => {
+    await runner.begin()
+    await runner.finish()
+  }
+  // An upgrade runs the earlier steps itself.
+  while (plan?.kind !== 'upgrade' && runner.next !== undefined && runner.next !== plan?.step) await runNext()
+  if (plan === undefined || runner.next === undefined) return
+  await faults[plan.kind](runner, plan)
+  if (runner.record.fired === undefined || plan.lastStep === undefined) return
+  while (runner.next !== undefined && !runner.revisions.has(plan.lastStep)) await runNext()
+}

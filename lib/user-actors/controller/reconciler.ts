@@ -1,0 +1,151 @@
+// Calls a user's `reconcile` whenever an object of its kind, or an object that it owns, changes.
+//
+// Guarantee: the user's code can only wait for client calls, so all its actions reach the API server under its own user. An exception or a
+// broken rule ends only that call, which is logged, shown as a problem if it persists, and retried after a back-off.
+
+import type { Informer, Resource, WorkQueue } from '../../kubernetes/client/index.js'
+import type { ControllerScope, Reconciled } from '../../kubernetes/controllers/index.js'
+import { type ApiObject, controllerOf, objectKey } from '../../kubernetes/object/index.js'
+import { type Flow, isFlow } from '../../runtime/actor/index.js'
+import type { Client, Controller } from '../entry-point/index.js'
+import { type Compiled, Instance, plainCopy, rules } from '../index.js'
+import { ControllerClient, type Name } from './client.js'
+import { checkedController, isRecord } from './definition.js'
+
+const methods = ['get', 'list', 'create', 'apply', 'update', 'updateStatus', 'delete'] as const satisfies readonly (keyof Client)[]
+/** A read of the cache does not end the turn: a loop that waits for it to change would hold the thread for ever. */
+const callsMax = 10_000
+const lineCharsMax = 1_000
+
+const waitRule = 'A controller can only wait with `yield* client.…`: to continue later, return { requeueAfterMs }'
+const flowRule = 'Write `*reconcile(ctx, request)`, and `yield*` before each call of the client'
+/** The rules that tell the actors of a system to use what a controller does not have. */
+const reworded: readonly (readonly [string, string])[] = [
+  [rules.timers, waitRule],
+  [rules.returns, waitRule],
+  [rules.promises, flowRule],
+  [rules.shared, 'A controller must be stateless: keep its state in API objects'],
+  [rules.host, 'A controller can only access the API, through ctx.client']
+]
+
+/** What the user's flow yields. The reconciler performs it, outside the user's code. */
+class Call {
+  readonly method: string
+  readonly flow: () => Flow<unknown>
+  constructor(method: string, flow: () => Flow<unknown>) {
+    this.method = method
+    this.flow = flow
+  }
+}
+
+export class Reconciler {
+  readonly #scope: ControllerScope
+  readonly #instance: Instance
+  readonly #controller: Controller
+  readonly #queue: WorkQueue
+  readonly #context: Parameters<Controller['reconcile']>[0]
+  /** Calls that the user's code has made and not waited for yet. Without `yield*` nothing would be sent, and nobody would know. */
+  readonly #unsent = new Set<Call>()
+
+  /** `watched`: the resource of `for`, then those of `owns`. */
+  constructor(scope: ControllerScope, compiled: Compiled, watched: readonly Resource[]) {
+    const log = (text: string): void => scope.ctx.log('log', { text: String(text).slice(0, lineCharsMax) })
+    this.#scope = scope
+    this.#instance = new Instance(compiled, log)
+    this.#controller = checkedController(this.#instance.exported)
+    // With one worker, the cache shows each call what all calls before it wrote.
+    this.#queue = scope.loop({ workers: 1, reconcile: key => this.#reconcile(key) })
+    const informers = watched.map(resource => scope.informer({ resource }))
+    for (const [at, informer] of informers.entries()) this.#follow(informer, at === 0 ? undefined : watched[0])
+    this.#context = Object.freeze({
+      client: this.#facadeOf(new ControllerClient(scope, informers)),
+      get nowMs() {
+        return scope.ctx.clusterMs
+      },
+      random: () => scope.ctx.random(),
+      log
+    })
+  }
+
+  #follow(informer: Informer<ApiObject>, owners: Resource | undefined): void {
+    const changed = (...objects: readonly ApiObject[]): void => {
+      for (const object of objects) {
+        const key = owners === undefined ? objectKey(object.metadata) : ownerKey(object, owners)
+        if (key !== undefined) this.#queue.add(key)
+      }
+    }
+    informer.addHandler({ add: object => changed(object), update: changed, delete: object => changed(object) })
+  }
+
+  #facadeOf(client: ControllerClient): Client {
+    const flowOf = function* (call: Call): Generator<Call, unknown, unknown> {
+      return yield call
+    }
+    const methodOf =
+      (method: keyof Client) =>
+      (...args: unknown[]) => {
+        const copies = args.map(arg => plainCopy(arg, `called client.${method}`, this.#instance.breach))
+        const call = new Call(method, () => Reflect.apply(client[method], client, copies))
+        this.#unsent.add(call)
+        return flowOf(call)
+      }
+    return Object.freeze(Object.fromEntries(methods.map(method => [method, methodOf(method)]))) as unknown as Client
+  }
+
+  *#reconcile(key: string): Flow<Reconciled> {
+    const slash = key.indexOf('/')
+    const request = slash < 0 ? { name: key } : { namespace: key.slice(0, slash), name: key.slice(slash + 1) }
+    try {
+      const afterMs = yield* this.#run(`${this.#controller.name}, reconciling ${key},`, request)
+      if (afterMs !== undefined) this.#queue.addAfter(key, afterMs, 'cluster')
+      return 'done'
+    } catch (error) {
+      const message = reworded.reduce((text, [rule, own]) => text.replace(rule, own), (error as Error).message.slice(0, lineCharsMax))
+      this.#scope.ctx.log('reconcile failed', { key, detail: message })
+      return { heldUp: message }
+    }
+  }
+
+  /** Returns `requeueAfterMs`. */
+  *#run(who: string, request: Name): Flow<number | undefined> {
+    const guarded = <V>(work: () => V): V => this.#instance.guarded(who, work, 'It is retried after a back-off')
+    this.#unsent.clear()
+    const flow: Generator<unknown, unknown> = guarded(() => this.#controller.reconcile(this.#context, request))
+    if (!isFlow(flow)) throw new Error(`${who} did not return a flow. ${flowRule}.`)
+    let next: IteratorResult<unknown, unknown> = guarded(() => flow.next())
+    for (let calls = 0; next.done !== true; calls++) {
+      if (calls === callsMax) throw new Error(`${who} did not return within ${callsMax} calls. ${waitRule}.`)
+      const call = next.value
+      if (!(call instanceof Call)) throw new Error(`${who} waited for something other than its client. ${waitRule}.`)
+      this.#unsent.delete(call)
+      next = guarded(yield* resumption(flow, call))
+    }
+    for (const { method } of this.#unsent) throw new Error(`${who} never waited for client.${method}, so it was not sent. ${flowRule}.`)
+    return requeueMsOf(who, next.value)
+  }
+}
+
+/** Performs the call. Returns how the user's flow goes on: with the answer, or with the failure thrown where it waits. */
+function* resumption(flow: Generator<unknown, unknown>, call: Call): Flow<() => IteratorResult<unknown, unknown>> {
+  try {
+    const value = yield* call.flow()
+    return () => flow.next(value)
+  } catch (error) {
+    const { message, reason = 'BadRequest' } = error as Error & { readonly reason?: string }
+    return () => flow.throw(Object.assign(new Error(`client.${call.method}: ${message}`), { reason }))
+  }
+}
+
+function requeueMsOf(who: string, result: unknown): number | undefined {
+  if (result === undefined) return undefined
+  const afterMs = isRecord(result) && Object.keys(result).length === 1 ? result.requeueAfterMs : undefined
+  // Without any wait it would be called again in the same turn, for ever.
+  if (typeof afterMs === 'number' && afterMs >= 1 && Number.isFinite(afterMs)) return afterMs
+  throw new Error(`${who} returned an invalid result. Return nothing, or { requeueAfterMs } with a value of 1 or more.`)
+}
+
+function ownerKey(object: ApiObject, { group, kind, namespaced }: Resource): string | undefined {
+  const owner = controllerOf(object)
+  if (owner?.kind !== kind || owner.apiVersion.slice(0, Math.max(0, owner.apiVersion.indexOf('/'))) !== group) return undefined
+  return namespaced ? objectKey({ ...object.metadata, name: owner.name }) : owner.name
+}

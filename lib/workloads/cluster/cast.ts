@@ -1,0 +1,35 @@
+// The actors of a whole-cluster run. The caller passes them in, because this folder imports no actors and reads no files.
+
+import type { AnyActor } from '../../runtime/actor/index.js'
+import type { Handover } from '../../runtime/sim/index.js'
+
+/** What a user may choose of the cluster; the plan of the cast makes machines of it. */
+export interface ChaosShape {
+  readonly nodes: number
+  readonly stores: number
+  readonly apiservers: number
+  readonly controllerManagers: number
+  readonly schedulers: number
+  readonly runtime: 'simulated'
+  readonly unknownImages: 'simulate'
+  readonly nodeGraceMs: number
+}
+
+export interface ChaosChild {
+  readonly address: string
+  readonly actor: string
+  readonly args: unknown
+  readonly thread: string
+}
+
+export interface ChaosMachine {
+  readonly name: string
+  readonly children: readonly ChaosChild[]
+}
+
+export interface ClusterCast extends Handover {
+  readonly supervisor: AnyActor
+  readonly plan: (shape: ChaosShape) => readonly ChaosMachine[]
+  /** What the build generated, by name. */
+  readonly resources: ReadonlyMap<string, Uint8Array>
+}

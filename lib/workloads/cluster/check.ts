@@ -1,0 +1,31 @@
+// The cluster guarantees that are neither about the API (lib/checkers/api) nor visible in the store's history (promises/).
+
+import type { Pod } from '../../kubernetes/kinds/index.js'
+import type { ClusterHistory } from './history.js'
+
+export const clusterGuarantees = {
+  held: 'once all faults have ended, what an informer holds and has told its handlers is what there is',
+  told: 'an informer tells its handlers of the changes of an object in their order, each once',
+  majority: 'once a majority of the stores has healed, the cluster becomes what was asked for, whatever the others do',
+  convergence: 'once all faults have ended, the cluster becomes what was asked for',
+  noFailure: 'no actor fails by a fault of its own'
+} as const
+
+export interface PodFacts {
+  readonly evictions: number
+  readonly podsMax: number
+}
+
+/** What the history says of pods. */
+export function podFacts(history: ClusterHistory): PodFacts {
+  const evicted = new Set<string>()
+  const alive = new Set<string>()
+  let podsMax = 0
+  for (const { key, state: pod } of history.objects<Pod>('pods')) {
+    if (pod === undefined) alive.delete(key)
+    else alive.add(key)
+    podsMax = Math.max(podsMax, alive.size)
+    if (pod?.status?.conditions?.some(({ reason }) => reason === 'DeletionByTaintManager') === true) evicted.add(pod.metadata.uid ?? '')
+  }
+  return { evictions: evicted.size, podsMax }
+}

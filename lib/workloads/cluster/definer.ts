@@ -1,0 +1,44 @@
+// A client that defines kinds that controllers cannot list: they are deleted a moment later, or their conversion webhook is not running.
+// (Users keep their kinds for many seconds, so controllers can always list those.) It also leaves garbage at the end, because users seldom
+// delete an owner late in a run and a stalled garbage collector could go unnoticed.
+
+import { type ApiClient, isAlreadyExists, type Resource, resources } from '../../kubernetes/client/index.js'
+import { type Flow, sleep } from '../../runtime/actor/index.js'
+import type { Random } from '../../runtime/std/index.js'
+import type { Running } from '../store/client.js'
+import { lawResources } from './laws.js'
+
+const group = 'unreadable.kabuki.dev'
+const pauseMsMax = 1_000
+/** Controllers ask for a new kind a tenth of a second after its definition, and list it some milliseconds later. */
+const lifeMs = { min: 80, max: 110 }
+const unconvertibleShare = 0.04
+const retryMs = 200
+
+export function* clusterDefiner(client: ApiClient, namespace: string, random: Random, running: Running): Flow<void> {
+  for (let number = 0; !running.stopping; number++) {
+    const resource = { group, version: 'v1', kind: `Spark${number}`, plural: `sparks${number}`, namespaced: true }
+    const isUnconvertible = random() < unconvertibleShare
+    const definition = definitionOf(resource, isUnconvertible)
+    yield* client.create(lawResources.definitions, definition)
+    yield* sleep('real', lifeMs.min + random() * (lifeMs.max - lifeMs.min))
+    if (isUnconvertible) yield* client.create(resource, { metadata: { namespace, name: 'spark', finalizers: [`${group}/held`] } })
+    else yield* client.delete(lawResources.definitions, definition.metadata)
+    yield* sleep('real', random() * pauseMsMax)
+  }
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'nobody', uid: 'of-nobody' }]
+  for (;;) {
+    const made = yield* client.create(resources.secrets, { metadata: { namespace, name: 'garbage', ownerReferences } })
+    if (made.ok || isAlreadyExists(made)) return
+    yield* sleep('real', retryMs)
+  }
+}
+
+/** `isUnconvertible`: objects are stored as v1, and controllers prefer v2. */
+function definitionOf({ kind, plural }: Resource, isUnconvertible: boolean) {
+  const schema = { openAPIV3Schema: { type: 'object' } }
+  const versions = (isUnconvertible ? ['v1', 'v2'] : ['v1']).map(name => ({ name, served: true, storage: name === 'v1', schema }))
+  const webhook = { conversionReviewVersions: ['v1'], clientConfig: { service: { namespace: 'default', name: 'nobody' } } }
+  const conversion = isUnconvertible ? { strategy: 'Webhook', webhook } : { strategy: 'None' }
+  return { metadata: { name: `${plural}.${group}` }, spec: { group, scope: 'Namespaced', names: { plural, kind }, versions, conversion } }
+}

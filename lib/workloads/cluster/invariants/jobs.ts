@@ -1,0 +1,47 @@
+// Checks that a Job counts each pod once, and that a finished Job is kept for its TTL.
+
+import type { Job, Pod } from '../../../kubernetes/kinds/index.js'
+import { controllerOf, findCondition, parseTime } from '../../../kubernetes/object/index.js'
+import type { RunViolation } from '../../run.js'
+import { completions, isComplete } from '../managed/index.js'
+import type { Keeping } from './promise.js'
+
+export const countedOnce = 'a job counts each pod that succeeded once, and is complete when enough have'
+export const lingers = 'a job that is over stays for as long as it says'
+
+export const keepCounts: Keeping = history => {
+  const succeeded = new Map<string, Set<string>>() // By uid of the Job: uids of pods.
+  for (const { state: pod } of history.objects<Pod>('pods')) {
+    const owner = pod === undefined ? undefined : controllerOf(pod)
+    if (pod?.status?.phase !== 'Succeeded' || owner?.kind !== 'Job') continue
+    const pods = succeeded.get(owner.uid) ?? new Set()
+    succeeded.set(owner.uid, pods.add(pod.metadata.uid ?? ''))
+  }
+  const violations = new Map<string, RunViolation>()
+  for (const { key, revision, state: job } of history.objects<Job>('jobs')) {
+    const counted = job?.status?.succeeded ?? 0
+    const { uid = '' } = job?.metadata ?? {}
+    const seen = succeeded.get(uid)?.size ?? 0
+    if (job === undefined || (counted <= seen && (!isComplete(job) || counted >= completions))) continue
+    violations.set(uid, { guarantee: countedOnce, excerpt: `${key} at ${revision}: counted ${counted}, succeeded ${seen}` })
+  }
+  return [...violations.values()]
+}
+
+/** Nobody but a controller deletes a Job with such a time. */
+export const keepLingering: Keeping = history => {
+  const violations: RunViolation[] = []
+  const marked = new Set<string>()
+  for (const { key, revision, state: job } of history.objects<Job>('jobs')) {
+    const { uid = '', deletionTimestamp } = job?.metadata ?? {}
+    const { ttlSecondsAfterFinished: seconds } = job?.spec ?? {}
+    if (job === undefined || seconds === undefined || deletionTimestamp === undefined || marked.has(uid)) continue
+    marked.add(uid)
+    const end = ['Complete', 'Failed'].map(type => findCondition(job.status?.conditions, type)).find(one => one?.status === 'True')
+    const staysMs = end === undefined ? Number.POSITIVE_INFINITY : (parseTime(end.lastTransitionTime ?? '') ?? 0) + seconds * 1000
+    if ((parseTime(deletionTimestamp) ?? 0) >= staysMs) continue
+    const excerpt = `${key} at ${revision}: finished at ${end?.lastTransitionTime}, TTL ${seconds} s, deleted at ${deletionTimestamp}`
+    violations.push({ guarantee: lingers, excerpt })
+  }
+  return violations
+}

@@ -1,0 +1,50 @@
+// Checks where pods are bound, and when they may be deleted.
+
+import type { Node, Pod } from '../../../kubernetes/kinds/index.js'
+import { controllerOf } from '../../../kubernetes/object/index.js'
+import type { RunViolation } from '../../run.js'
+import type { Keeping } from './promise.js'
+
+export const boundOnce = 'a pod is bound to one node, once'
+export const onlyOrphans = 'a pod is collected as an orphan only if its node is gone'
+export const oneOfName = 'a pod of a stateful set is gone only once its containers have ended, or its node is gone'
+
+export const keepBound: Keeping = history => {
+  const violations: RunViolation[] = []
+  const nodes = new Map<string, string>() // By pod uid.
+  for (const { key, state: pod } of history.objects<Pod>('pods')) {
+    if (pod === undefined) continue
+    const uid = pod.metadata.uid ?? ''
+    const node = pod.spec.nodeName ?? ''
+    const bound = nodes.get(uid)
+    if (bound !== undefined && bound !== node) violations.push({ guarantee: boundOnce, excerpt: `${key}: ${bound}, then ${node}` })
+    if (node !== '') nodes.set(uid, node)
+  }
+  return violations
+}
+
+/** Else there would be two of one name: the one that runs where nobody can look, and the next. */
+export const keepNames: Keeping = history => {
+  const violations: RunViolation[] = []
+  const nodes = new Set<string>()
+  const changes = history.objects<Node>('minions')
+  let at = 0
+  const last = new Map<string, Pod>()
+  const say = (guarantee: string, excerpt: string): unknown => violations.push({ guarantee, excerpt })
+  for (const { key, revision, state: pod } of history.objects<Pod>('pods')) {
+    for (let next = changes[at]; next !== undefined && next.revision <= revision; next = changes[++at]) {
+      if (next.state === undefined) nodes.delete(next.key)
+      else nodes.add(next.key)
+    }
+    const before = last.get(key)
+    if (pod === undefined) last.delete(key)
+    else last.set(key, pod)
+    const isNodeThere = nodes.has(`minions/${(pod ?? before)?.spec.nodeName}`)
+    const isOrphan = pod?.status?.conditions?.some(({ reason }) => reason === 'DeletionByPodGC')
+    if (isOrphan && isNodeThere) say(onlyOrphans, `${key} at ${revision}: ${pod?.spec.nodeName} still exists`)
+    if (pod !== undefined || before === undefined || !isNodeThere || controllerOf(before)?.kind !== 'StatefulSet') continue
+    const runs = before.status?.containerStatuses?.find(({ state }) => state?.running !== undefined)
+    if (runs !== undefined) say(oneOfName, `${key} at ${revision}: ${runs.name} runs on ${before.spec.nodeName}`)
+  }
+  return violations
+}

@@ -1,0 +1,119 @@
+// Objects that govern other objects (custom resource definitions, a quota and aggregated roles), and the checks that they are enforced.
+
+import type { Resource } from '../../kubernetes/client/index.js'
+import { names } from '../../kubernetes/names/index.js'
+import type { ApiObject, Condition } from '../../kubernetes/object/index.js'
+import type { RunViolation } from '../run.js'
+import type { ClusterHistory } from './history.js'
+
+const group = 'chaos.kabuki.dev'
+const counted = 'count/secrets'
+/** Gathers the rules of every role that has the label. */
+const gatherer = 'view'
+const gatheredLabel = `rbac.authorization.k8s.io/aggregate-to-${gatherer}`
+
+export const lawResources = {
+  definitions: names.customResourceDefinitions as Resource,
+  quotas: names.resourceQuotas as Resource,
+  roles: names.clusterRoles as Resource
+}
+
+export interface KindOfUser {
+  readonly resource: Resource
+  /** Its name. */
+  readonly definition: string
+}
+
+/** Each user defines a kind, and nobody else does anything to it: `gears0`. */
+export function kindOfUser(user: string): KindOfUser {
+  const number = user.slice(user.lastIndexOf('-') + 1)
+  const plural = `gears${number}`
+  return { resource: { group, version: 'v1', kind: `Gear${number}`, plural, namespaced: true }, definition: `${plural}.${group}` }
+}
+
+export function definitionOf({ kind, plural }: Resource): object {
+  const spec = { type: 'object', properties: { teeth: { type: 'integer', minimum: 0 } } }
+  const openAPIV3Schema = { type: 'object', properties: { spec } }
+  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema }, subresources: { status: {} } }]
+  return { spec: { group, scope: 'Namespaced', names: { plural, kind }, versions } }
+}
+
+export const gearOf = (teeth: number): object => ({ spec: { teeth } })
+export const quotaName = 'few'
+export const quotaOf = (secrets: number): object => ({ spec: { hard: { [counted]: String(secrets) } } })
+
+export const roleOf = (number: number): object => ({
+  metadata: { labels: { [gatheredLabel]: 'true' } },
+  rules: [{ apiGroups: [group], resources: [`gears${number}`], verbs: ['get'] }]
+})
+
+// What must hold -------------------------------------------------------------------------------------
+
+interface Definition extends ApiObject {
+  readonly status?: { readonly conditions?: readonly Condition[] }
+}
+interface Quota extends ApiObject {
+  readonly spec?: { readonly hard?: Readonly<Record<string, string>> }
+  readonly status?: { readonly hard?: Readonly<Record<string, string>>; readonly used?: Readonly<Record<string, string>> }
+}
+interface Role extends ApiObject {
+  readonly rules?: readonly { readonly apiGroups?: readonly string[]; readonly resources?: readonly string[] }[]
+}
+
+export interface LawState {
+  readonly definitions: readonly Definition[]
+  readonly quotas: readonly Quota[]
+  readonly roles: readonly Role[]
+  /** How many secrets the quotas' namespace has. */
+  readonly secrets: number
+  /** Kinds of users: whether the API lists their objects, and how many the store has. */
+  readonly kinds: readonly { readonly definition: string; readonly isServed: boolean; readonly stored: number }[]
+}
+
+/** Empty: it has become what was asked for. */
+export function lawsMissing({ definitions, quotas, roles, secrets, kinds }: LawState): string[] {
+  const missing: string[] = []
+  for (const { metadata, status } of definitions) {
+    if (metadata.deletionTimestamp !== undefined) missing.push(`definition ${metadata.name} is being deleted`)
+    const isEstablished = status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True')
+    if (isEstablished !== true) missing.push(`definition ${metadata.name} is not established`)
+  }
+  for (const { definition, isServed, stored } of kinds) {
+    const isDefined = definitions.some(({ metadata }) => metadata.name === definition)
+    if (isServed !== isDefined) missing.push(`objects of ${definition} are ${isServed ? 'served without it' : 'not served'}`)
+    if (!isDefined && stored > 0) missing.push(`${stored} objects of ${definition} exist without it`)
+  }
+  for (const { metadata, spec, status } of quotas) {
+    const used = status?.used?.[counted]
+    if (used !== String(secrets)) missing.push(`quota ${metadata.name} counts ${used} secrets of ${secrets}`)
+    if (status?.hard?.[counted] !== spec?.hard?.[counted]) missing.push(`quota ${metadata.name} is not observed`)
+  }
+  const own = ({ rules = [] }: Role): string[] =>
+    rules.flatMap(({ apiGroups, resources = [] }) => (apiGroups?.includes(group) === true ? resources : []))
+  const given = new Set(roles.filter(({ metadata }) => metadata.labels?.[gatheredLabel] === 'true').flatMap(own))
+  const gathered = new Set(roles.filter(({ metadata }) => metadata.name === gatherer).flatMap(own))
+  const texts = [given, gathered].map(all => [...all].sort().join(' '))
+  if (texts[0] !== texts[1]) missing.push(`role ${gatherer} has gathered "${texts[1]}" of "${texts[0]}"`)
+  return missing
+}
+
+export const withinQuota = 'what a quota counts is never created beyond what it allows'
+
+/** By the store's order: what is created is counted in the same transaction, so the quota has the revision of the creation. */
+export function checkQuotas(history: Pick<ClusterHistory, 'objects'>): readonly RunViolation[] {
+  const creations = new Set<number>()
+  const there = new Set<string>()
+  for (const { key, revision, state } of history.objects('secrets')) {
+    if (state === undefined) there.delete(key)
+    else if (!there.has(key)) {
+      there.add(key)
+      creations.add(revision)
+    }
+  }
+  return history.objects<Quota>('resourcequotas').flatMap(({ key, revision, state }) => {
+    const [hard, used] = [state?.status?.hard?.[counted], state?.status?.used?.[counted]].map(Number) as [number, number]
+    return creations.has(revision) && used > hard
+      ? [{ guarantee: withinQuota, excerpt: `${key} at ${revision}: ${used} secrets of ${hard}` }]
+      : []
+  })
+}

@@ -1,0 +1,27 @@
+// PodDisruptionBudgets, which limit the evictions from a Deployment or StatefulSet.
+
+import { resources } from '../../../kubernetes/client/index.js'
+import type { PodDisruptionBudget } from '../../../kubernetes/kinds/index.js'
+import { isBeingDeleted, matchesLabels, selectorOf } from '../../../kubernetes/object/index.js'
+import { differing, isReady, type ManagedKind } from './managed-kind.js'
+
+const availableMax = 4
+
+export const budgets: ManagedKind<PodDisruptionBudget> = {
+  resource: resources.podDisruptionBudgets,
+  name: 'budget',
+  make(name, below) {
+    const user = name.slice(0, name.lastIndexOf('-'))
+    return { spec: { minAvailable: below(availableMax), selector: { matchLabels: { app: `${user}-${below(2) === 0 ? '0' : 'named'}` } } } }
+  },
+  patch: below => ({ spec: { minAvailable: below(availableMax) } }),
+  missing(budget, { pods }) {
+    const { selector, minAvailable } = budget.spec
+    const selected = pods.filter(pod => matchesLabels(selectorOf(selector), pod.metadata.labels) && !isBeingDeleted(pod))
+    // An eviction that was charged and never carried out counts for two minutes, as upstream: longer than a cluster has to recover.
+    const { currentHealthy, disruptionsAllowed, disruptedPods = {} } = budget.status ?? {}
+    const healthy = selected.filter(pod => isReady(pod) && !Object.hasOwn(disruptedPods, pod.metadata.name ?? '')).length
+    const allowed = Math.max(0, healthy - Number(minAvailable))
+    return differing(budget, `${currentHealthy} healthy, ${disruptionsAllowed} to spare`, `${healthy} healthy, ${allowed} to spare`)
+  }
+}

@@ -1,0 +1,195 @@
+// Derives the plan of a whole-cluster run from its seed: the cluster's size, the clients' requests and the faults.
+
+import type { Trouble } from '../../runtime/sim/index.js'
+import { pick, type Random, seededRandom } from '../../runtime/std/index.js'
+import { allowed, between } from '../draw.js'
+import type { RunOptions } from '../run.js'
+import { strand } from '../store/plan.js'
+import type { ChaosShape } from './cast.js'
+import { managedKinds } from './managed/index.js'
+import type { UserMix } from './user-mix.js'
+
+/** What a person does on the journey; each names its target by what it is. */
+export const journeyTroubles = [
+  'killStoreLeader',
+  'powerOffStoreLeader',
+  'killApiserver',
+  'killScheduler',
+  'killControllerManager',
+  'killController',
+  'killKubelet',
+  'killWorker',
+  'killControlMachine'
+] as const
+export type JourneyTrouble = (typeof journeyTroubles)[number]
+
+export interface ClusterRunPlan {
+  readonly seed: number
+  readonly shape: ChaosShape
+  readonly users: number
+  readonly deploymentsMax: number // Per user.
+  readonly replicasMin: number
+  readonly replicasMax: number
+  /** What users do, one to another. */
+  readonly mix: UserMix
+  /** What users leave to controllers, by name. */
+  readonly kept: readonly string[]
+  /** A user's average delay between a response and the next request. */
+  readonly thinkMs: number
+  readonly timeoutMs: number
+  readonly journey: readonly JourneyTrouble[]
+  readonly journeyEveryMs: number
+  readonly troubles: readonly Trouble[]
+  readonly troubleEveryMs: number
+  /** Machines whose disks may decay. A minority, or acknowledged writes are lost and rightly so. */
+  readonly corruptible: readonly string[]
+  /** From the start: faults end that long before the end, and then everything must converge. */
+  readonly forMs: number
+  readonly calmMs: number
+  /** How soon after the last fault everything must have converged. */
+  readonly recoveryMs: number
+  /** To every actor of that name, or to the one at that address, beside what the cluster's plan says. */
+  readonly args: Readonly<Record<string, Readonly<Record<string, unknown>>>>
+  readonly syncUs: number
+  /** So many machines with a store are left behind while the others recover; beginning with this one. */
+  readonly stranded: number
+  readonly strandedFirst: number
+  /** Whether somebody holds objects by informers, as controllers do. */
+  readonly holds: boolean
+  /** Whether somebody defines kinds that cannot be read. */
+  readonly defines: boolean
+  /** The average interval between one evictor's evictions. 0 means no evictions. */
+  readonly evictEveryMs: number
+  readonly strikes: readonly number[] | undefined
+  readonly watchersMax: number
+  /** The limit on the users' operations. */
+  readonly operationsMax: number
+}
+
+/** All but the decay of a disk end by themselves. Copies and overtaking are not of this list: no link between threads does that. */
+export const clusterTroubles: readonly Trouble[] = [
+  'crashThread',
+  'pauseActor',
+  'pauseThread',
+  'pauseMachine',
+  'isolate',
+  'partition',
+  'oneWay',
+  'slow',
+  'lose',
+  'drift',
+  'jump',
+  'slowDisk',
+  'fullDisk',
+  'failDisk',
+  'corrupt'
+]
+
+export const clusterFaults: readonly string[] = [...journeyTroubles, ...clusterTroubles, strand]
+
+/** Without these, reads rest on leases as in the product. */
+const clockTroubles: ReadonlySet<Trouble> = new Set(['drift', 'jump'])
+
+const onShare = 0.5
+const kindsMin = 2 // From each of the two lists.
+const workerShare = 0.5 // The fraction of runs with a long worker outage. Nothing else causes evictions.
+const strandShare = 0.4 // The fraction of runs, among those that can have a minority.
+const usersMost = 4
+const holdShare = 0.25 // The fraction of runs. A holder costs as much as two controllers.
+const defineShare = 0.3 // The fraction of runs.
+export const clusterForMs = 60_000
+
+function some<V>(random: Random, of: readonly V[]): V[] {
+  let on: V[] = []
+  while (on.length < kindsMin) on = of.filter(kind => on.includes(kind) || random() < onShare)
+  return on
+}
+
+export function clusterPlan(seed: number, options: RunOptions = {}): ClusterRunPlan {
+  const random = seededRandom(seed ^ 0x436c7573)
+  const { faults } = options
+  const stores = pick(random, [1, 3, 3, 5])
+  const worker = random() < workerShare
+  const others = some(random, journeyTroubles)
+  const journey = journeyTroubles.filter(kind => others.includes(kind) || (worker && kind === 'killWorker'))
+  const troubles = some(random, clusterTroubles)
+  const befalls = faults === undefined ? troubles : allowed(clusterTroubles, faults)
+  const left = between(random, 1, Math.max(1, (stores - 1) >> 1))
+  const drawn = random() < strandShare
+  return {
+    seed,
+    shape: {
+      nodes: pick(random, [1, 2, 3, 3, 3, 4]),
+      stores,
+      apiservers: pick(random, [1, 2]),
+      controllerManagers: pick(random, [1, 2]),
+      schedulers: pick(random, [1, 1, 2]),
+      runtime: 'simulated',
+      unknownImages: 'simulate',
+      nodeGraceMs: 10_000
+    },
+    users: Math.min(between(random, 2, usersMost), options.clients ?? usersMost),
+    deploymentsMax: 2,
+    replicasMin: 0,
+    replicasMax: 5,
+    mix: drawMix(random, seed),
+    kept: managedKinds.map(({ name }) => name),
+    thinkMs: pick(random, [800, 1600, 3200]), // Many seeds of little load find more than few of much, for the same time.
+    timeoutMs: pick(random, [2_000, 10_000]),
+    journey: faults === undefined ? journey : allowed(journeyTroubles, faults),
+    journeyEveryMs: pick(random, [2_000, 4_000, 8_000]),
+    troubles: befalls,
+    troubleEveryMs: pick(random, [1_500, 4_000, 10_000]),
+    corruptible: Array.from({ length: (stores - 1) >> 1 }, (_, at) => `control-${stores - 1 - at}`),
+    forMs: options.forMs ?? clusterForMs,
+    calmMs: 10_000,
+    recoveryMs: 90_000,
+    args: {
+      store: {
+        // Limits far below those of use, so that what they lead to happens within seconds.
+        snapshots: { entriesMax: pick(random, [30, 100, 400]), bytesMax: pick(random, [262_144, 1 << 20]) },
+        segmentBytesMax: pick(random, [16_384, 131_072, 1 << 20]),
+        raft: { tailEntriesMax: pick(random, [5, 20, 100]) },
+        leaseReads: !befalls.some(trouble => clockTroubles.has(trouble)),
+        ...(random() < 0.3 ? { compactEveryMs: 15_000 } : {})
+      }
+    },
+    syncUs: pick(random, [500, 5_000, 20_000]),
+    stranded: stores > 1 && (faults?.includes(strand) ?? drawn) ? left : 0,
+    strandedFirst: between(random, 1, Math.max(1, stores - 1)),
+    ...drawOthers(seed),
+    strikes: options.strikes,
+    watchersMax: options.watchers ?? Number.POSITIVE_INFINITY,
+    operationsMax: options.operations ?? Number.POSITIVE_INFINITY,
+    ...options.plan
+  }
+}
+
+/** Clients beside the users. Each has a source of its own, so that a new one changes nothing else that a seed says. */
+const drawOthers = (seed: number): Pick<ClusterRunPlan, 'holds' | 'defines' | 'evictEveryMs'> => ({
+  holds: seededRandom(seed ^ 0x486f6c64)() < holdShare,
+  defines: seededRandom(seed ^ 0x44656669)() < defineShare,
+  evictEveryMs: pick(seededRandom(seed ^ 0x45766963), [0, 0, 1_000, 4_000])
+})
+
+const drawLaws = (random: Random): Pick<UserMix, 'gear' | 'quota' | 'role'> => ({
+  gear: pick(random, [0, 0, 20, 60]),
+  quota: pick(random, [0, 0, 10]),
+  role: pick(random, [0, 0, 20])
+})
+
+function drawMix(random: Random, seed: number): UserMix {
+  return {
+    deployment: pick(random, [20, 40, 80]),
+    service: pick(random, [10, 20]),
+    own: pick(random, [20, 40, 80]),
+    count: pick(random, [20, 45, 90]),
+    share: pick(random, [15, 30, 60]),
+    list: pick(random, [0, 25, 50]),
+    get: pick(random, [0, 20, 40]),
+    // Not of the same source: what else a seed says stays as it is.
+    dependent: pick(seededRandom(seed ^ 0x4f776e73), [0, 10, 40]),
+    managed: pick(seededRandom(seed ^ 0x4b656570), [0, 10, 40]),
+    ...drawLaws(seededRandom(seed ^ 0x4c617773))
+  }
+}

@@ -1,0 +1,30 @@
+// The weights of a user's operations, and the user's other options.
+
+import type { ApiRecorder } from '../../checkers/index.js'
+import type { Random } from '../../runtime/std/index.js'
+import type { ManagedKind } from './managed/index.js'
+
+/** Relative frequencies. */
+export const userMix = { deployment: 40, service: 20, own: 40, count: 45, share: 30, list: 25, get: 20 }
+type Rare = 'dependent' | 'gear' | 'quota' | 'role' | 'managed'
+export type Action = keyof typeof userMix | Rare
+export type UserMix = Readonly<Record<keyof typeof userMix, number>> & Readonly<Partial<Record<Rare, number>>>
+
+/** How many objects there are of each kind of config map. */
+export const ownConfigMaps = 4
+export const counters = 2
+export const shared = 6
+
+export interface UserOptions {
+  readonly name: string
+  readonly namespace: string
+  readonly random: Random
+  readonly recorder: ApiRecorder
+  readonly deploymentsMax: number
+  readonly replicasMin?: number
+  readonly replicasMax: number
+  readonly mix?: UserMix
+  readonly kept?: readonly ManagedKind[]
+  /** Another namespace, for what names owners that are not in its own. */
+  readonly elsewhere?: string
+}

@@ -1,0 +1,76 @@
+// The objects that users create, and the patches that they apply, as JSON.
+
+import type { ApiState } from '../../checkers/index.js'
+import { markAnnotation, tallyField } from '../../checkers/index.js'
+import type { Resource } from '../../kubernetes/client/index.js'
+import { apiVersionOf, type OwnerReference } from '../../kubernetes/object/index.js'
+
+export const images = ['nginx:1.27', 'nginx:1.28', 'nginx:1.29']
+/** Objects of two tiers, so that watches which select one of them see objects come and go. */
+export const tierLabel = 'chaos/tier'
+export const tiers = ['front', 'back']
+
+export interface Named {
+  readonly name: string
+  readonly namespace?: string
+}
+
+const tolerations = ['not-ready', 'unreachable'].map(taint => ({
+  key: `node.kubernetes.io/${taint}`,
+  operator: 'Exists',
+  effect: 'NoExecute',
+  tolerationSeconds: 5
+}))
+
+/** The object with the mark of the write that sends it. */
+export function marked(resource: Resource, at: Named, object: object, mark: string): object {
+  const { metadata = {} } = object as { metadata?: object }
+  const annotations = { [markAnnotation]: mark }
+  return { ...object, apiVersion: apiVersionOf(resource), kind: resource.kind, metadata: { ...metadata, ...at, annotations } }
+}
+
+export function markedPatch(patch: object, mark: string): object {
+  const { metadata = {} } = patch as { metadata?: object }
+  return { ...patch, metadata: { ...metadata, annotations: { [markAnnotation]: mark } } }
+}
+
+export const counterOf = (tally: number): object => ({ data: { [tallyField]: String(tally) } })
+
+/** The counter as it was read, one further; it goes only onto what was read. */
+export const increasedOf = ({ uid, revision, tally }: ApiState): object => ({
+  ...counterOf((tally ?? 0) + 1),
+  metadata: { uid, resourceVersion: String(revision) }
+})
+
+export const serviceOf = (app: string): object => ({ spec: { selector: { app }, ports: [{ port: 80 }] } })
+
+export const podTemplateOf = (app: string, image: string) => ({
+  metadata: { labels: { app } },
+  spec: { tolerations, terminationGracePeriodSeconds: 1, containers: [{ name: 'web', image, ports: [{ containerPort: 80 }] }] }
+})
+
+export const deploymentOf = (app: string, replicas: number, image: string): object => ({
+  metadata: { labels: { app } },
+  spec: { replicas, selector: { matchLabels: { app } }, template: podTemplateOf(app, image) }
+})
+
+/** What a reference may have wrong. Of the last three nobody can say whether there is such an owner. */
+export const referenceFaults: readonly Partial<OwnerReference>[] = [
+  { name: 'nobody' },
+  { uid: 'of-nobody' },
+  { kind: 'Secret' },
+  { kind: 'Nothing' },
+  { apiVersion: 'v2' },
+  { apiVersion: 'chaos.kabuki.dev/v1' }
+]
+
+export const ownedBy = (references: readonly OwnerReference[]): object => ({ metadata: { ownerReferences: references } })
+
+/** To a config map. */
+export const referenceTo = ({ key, uid }: ApiState, fault: Partial<OwnerReference> = {}): OwnerReference => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  name: key.slice(key.lastIndexOf('/') + 1),
+  uid,
+  ...fault
+})

@@ -1,0 +1,41 @@
+// Tests which options of an experiment's `cluster` are accepted, and where.
+
+import t from 'tap'
+import { asGuest, readExperiment, readGiven, refuseHostAccess, refuseUnsimulated } from '../../../lib/chaos/experiment/index.js'
+import { defaultShape } from '../../../lib/topology/index.js'
+
+const textOf = (cluster: object): string => JSON.stringify({ cluster, steps: [{ wait: '1s' }] })
+const read = (cluster: object) => readExperiment('x.yaml', textOf(cluster), () => '')
+
+t.test('every option accepts its default, and rejects a value of another type', async t => {
+  t.strictSame(read(defaultShape).cluster, JSON.parse(JSON.stringify(defaultShape)))
+  for (const name of Object.keys(defaultShape)) t.throws(() => read({ [name]: -1.5 }), new RegExp(`cluster.${name}: `))
+  t.throws(() => read({ proxymode: 'userspace' }), /cluster.proxymode: is not an option/)
+  t.equal(read({ seed: 7 }).seed, 7)
+})
+
+t.test('options that reach the host need consent, which the dashboard and the simulator do not give', async t => {
+  const reaching = {
+    mounts: ['a:/a'],
+    allowHostPorts: [5432],
+    advertiseAddress: '192.0.2.1',
+    dataDir: 'a',
+    flags: ['--mount=a:/a'],
+    schedulerConfiguration: { extenders: [{}] }
+  }
+  for (const [name, value] of Object.entries(reaching)) {
+    t.throws(() => refuseHostAccess(read({ [name]: value }), 'ask'), new RegExp(`cluster.${name}: .*: ask$`))
+    t.throws(() => readGiven({ text: textOf({ [name]: value }) }), /the dashboard does not allow that/)
+    t.throws(() => refuseUnsimulated(read({ [name]: value }), 'command'), /the simulator does not support it/)
+  }
+  t.doesNotThrow(() => refuseHostAccess(read({ runtime: 'runc', mounts: [], schedulerConfiguration: {} }), 'ask'))
+})
+
+t.test('no option is ignored', async t => {
+  t.throws(() => refuseUnsimulated(read({ runtime: 'runc' }), 'command'), /supports only simulated/)
+  t.throws(() => refuseUnsimulated(read({ featureGates: {} }), 'browser'), /a browser does not support it/)
+  t.doesNotThrow(() => refuseUnsimulated(read({ runtime: 'simulated', featureGates: {} }), 'command'))
+  const experiment = read({ proxyMode: 'userspace' })
+  t.throws(() => asGuest(experiment, defaultShape, defaultShape), /cluster.proxyMode: the dashboard cannot apply it/)
+  t.doesNotThrow(() => asGuest(experiment, { ...defaultShape, proxyMode: 'userspace' }, defaultShape))
+})

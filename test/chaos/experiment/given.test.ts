@@ -1,0 +1,31 @@
+// Tests that experiments from the dashboard cannot access the host, and run only in a cluster that meets their requirements.
+
+import t from 'tap'
+import { asGuest, readGiven } from '../../../lib/chaos/experiment/index.js'
+import { defaultShape } from '../../../lib/topology/index.js'
+
+const steps = 'steps: [{ wait: 1s }]'
+
+t.test('it names only the files that came with it, and runs no command', async t => {
+  const rows = [
+    [{ text: `manifests: examples/shop.yaml\n${steps}` }, /^experiment.yaml:1: manifests: the dashboard cannot read files/],
+    [{ text: 'steps: [{ apply: package.json }]' }, /steps\[0\].apply: the dashboard cannot read files/],
+    [{ text: 'steps: [{ apply: constructor }]' }, /the dashboard cannot read files/],
+    [{ text: 'steps: [{ together: [{ steps: [{ run: date }] }] }]' }, /steps\[0\].run: the dashboard cannot run programs/],
+    [{ text: steps, files: 'some' }, /needs `text`/],
+    [null, /needs `text`/]
+  ] as const
+  for (const [given, why] of rows) t.throws(() => readGiven(given), why)
+  const files = { 'a.yaml': '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }' }
+  t.equal(readGiven({ text: `manifests: a.yaml\n${steps}`, files }).manifests.length, 1)
+})
+
+t.test('one that asks for a cluster of its own is a guest, if this one fits', async t => {
+  const guest = (cluster: string, actual = {}) =>
+    asGuest(readGiven({ text: `${cluster}\n${steps}` }), { ...defaultShape, ...actual }, defaultShape)
+  t.equal(guest('', { nodes: 1 }).guestNote, undefined)
+  t.equal(guest('cluster: { nodes: 3 }').guestNote, 'It ran here instead of in a cluster of its own.')
+  t.match(guest('cluster: { nodes: 1 }', { nodeGraceMs: 5_000, zones: ['a'] }).guestNote, /--nodes 3, --zones a, --node-grace 5s\.$/)
+  t.throws(() => guest('cluster: { nodes: 4 }'), /needs `kabuki up --nodes 4`, and this cluster has --nodes 3:/)
+  t.throws(() => guest('cluster: { zones: [a, b], controllerManagers: 2 }'), /--zones a,b --controller-managers 2`, .* no zones, /)
+})

@@ -1,0 +1,130 @@
+// Tests experiments in the simulator: verdicts, rejections without side effects, determinism, and the examples.
+
+import { readdirSync, readFileSync } from 'node:fs'
+import t from 'tap'
+import { junitOf, readExperiment, reportLines } from '../../../lib/chaos/experiment/index.js'
+import { runInSimulator } from '../../../lib/simulation/node/experiment-host.js'
+import { isLong } from '../../long.js'
+
+const folder = 'examples/chaos'
+const load = name => readFileSync(`${folder}/${name}`, 'utf8')
+const small = 'cluster: { nodes: 1, stores: 1 }\n'
+const map = value => `{ apiVersion: v1, kind: ConfigMap, metadata: { name: c }, data: { is: ${value} } }`
+
+async function play(text, options = {}) {
+  const deeds = []
+  const record = record => void (record.what === 'deed' && deeds.push(record.deed))
+  return { ...(await runInSimulator(readExperiment('x.yaml', text, load), { seed: 1, record, ...options })), deeds }
+}
+
+const results = ({ checks }) => checks.map(({ group, result }) => `${group} ${result}`)
+
+t.test('what does not hold fails: for one change, as a bound, in the end', async t => {
+  const report = await play(`${small}manifests: [${map('red')}]
+probes: [{ call: api/write, answered: { atLeast: 100% }, longestOutage: { atLeast: 1s } }]
+always: [{ name: "it is <red> & \\e", get: cm/c, where: { data.is: red } }, { get: cm/c }]
+steps:
+  - apply: [${map('blue')}, ${map('red')}]
+  - fault: { action: kill, targets: [apiserver], for: 3s }
+  - wait: 3s
+eventually: [{ get: cm/other, within: 1s }]`)
+  t.equal(report.result, 'failed')
+  const [steps, always] = [Array(3).fill('step passed'), ['always failed', 'always passed']]
+  t.strictSame(results(report), [...steps, ...always, 'eventually failed', 'eventually passed', 'probe failed', 'probe passed'])
+  t.hasStrict(report.checks[3], { line: 4, detail: 'c: data.is is blue' })
+  t.equal(report.probes[0].outages[0].fault, 'kill apiserver --for 3s')
+  t.ok(junitOf(report).includes('tests="9" failures="3" errors="0"'))
+  t.ok(junitOf(report).includes('name="always, line 4: it is &#60;red&#62; &#38; \\u001b"'))
+  t.match(reportLines(report, 80).at(-1), /^FAILED: 3 of 9 checks/)
+})
+
+t.test('a fault in the last step has time to show before the final conditions are checked', async t => {
+  const labels = '{ app: web }'
+  const container = '{ name: web, image: nginx, readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 1 } }'
+  const pod = `{ metadata: { labels: ${labels} }, spec: { containers: [${container}] } }`
+  const report = await play(`${small}manifests:
+  - { apiVersion: apps/v1, kind: Deployment, metadata: { name: web }, spec: { selector: { matchLabels: ${labels} }, template: ${pod} } }
+  - { apiVersion: v1, kind: Service, metadata: { name: web }, spec: { selector: ${labels}, ports: [{ port: 80 }] } }
+probes: [{ call: service/web, answered: { atLeast: 99% } }]
+steps: [{ fault: { action: kill, targets: ['pod/web-*'] } }]
+eventually: [{ get: deployment/web, healthy: true }]`)
+  t.equal(report.result, 'failed')
+  t.ok(report.probes[0].calls >= 15, `${report.probes[0].calls} calls`)
+})
+
+t.test('a patch in the last step has time to break what the final conditions check', async t => {
+  const report = await play(`${small}manifests:
+  - { apiVersion: v1, kind: Pod, metadata: { name: web }, spec: { containers: [{ name: web, image: nginx }] } }
+steps: [{ patch: pod/web, with: { spec: { activeDeadlineSeconds: 1 } } }]
+eventually: [{ get: pod/web, condition: Ready, within: 1s }]`)
+  t.strictSame(results(report).slice(0, 2), ['step passed', 'eventually failed'])
+})
+
+t.test('a step that fails ends those beside and after it, and the faults', async t => {
+  const report = await play(`${small}steps:
+  - fault: { action: api, user: ann, fail: 500 }
+  - together: [{ wait: 1m }, { wait: { get: pods }, within: 1s }]
+  - fault: { action: kill, targets: [store] }`)
+  t.strictSame(results(report), ['step passed', 'step skipped', 'step failed', 'step skipped', 'eventually skipped'])
+  t.strictSame(report.deeds, ['api', 'heal'])
+  t.strictSame(report.notes, ['x.yaml:3: steps[0]: this rule never fired'])
+})
+
+t.test('what the cluster lacks is refused before the first fault', async t => {
+  const cases = [
+    ['fault: { action: kill, targets: [schedular] }', /^x.yaml:4: steps\[1\].fault.targets\[0\]: .*scheduler/],
+    ['fault: { action: kill, targets: [pod/web-0] }', /^x.yaml:4: steps\[1\].fault.targets\[0\]: /],
+    ['drain: worker-2', /^x.yaml:4: steps\[1\].drain: there is no node worker-2/],
+    ['wait: { get: widgets }', /^x.yaml:4: steps\[1\].wait.get: the cluster has no resource widgets/],
+    ['wait: { parts: etcd }', /^x.yaml:4: steps\[1\].wait.parts: there is no component etcd/]
+  ]
+  for (const [step, error] of isLong ? cases : cases.slice(0, 2)) {
+    const { result, errors, deeds } = await play(`${small}steps:\n  - fault: { action: kill, targets: [store] }\n  - ${step}`)
+    t.strictSame([result, errors.length, deeds], ['error', 1, []], step)
+    t.match(errors[0], error)
+  }
+})
+
+t.test('a kind is found that the preferred version of its group lacks', async t => {
+  const definition = (kind, plural, name) => ({
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${plural}.example.com` },
+    spec: {
+      group: 'example.com',
+      scope: 'Namespaced',
+      names: { kind, plural },
+      versions: [{ name, served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }]
+    }
+  })
+  const grant = { apiVersion: 'example.com/v1beta1', kind: 'Grant', metadata: { name: 'g' } }
+  const manifests = [definition('Route', 'routes', 'v1'), definition('Grant', 'grants', 'v1beta1'), grant]
+  const { result, errors } = await play(`${small}manifests: ${JSON.stringify(manifests)}\nsteps: [{ expect: { get: grant/g } }]`)
+  t.strictSame([result, errors], ['passed', []])
+})
+
+t.test('a seed gives one run, with a trace or without', async t => {
+  const text = `${small}probes: [{ call: api/read }]\nsteps: [{ fault: { action: kill, targets: [store] } }, { wait: 1s }]`
+  const first = await play(text)
+  t.strictSame(await play(text, { record: undefined }), { ...first, deeds: [] })
+  t.not((await play(text, { seed: 2 })).hash, first.hash)
+})
+
+t.test('each example has a question and an answer, and in test:long passes', async t => {
+  const names = readdirSync(folder).filter(name => name.endsWith('.yaml'))
+  t.equal(names.length, 10)
+  for (const name of names) {
+    const experiment = readExperiment(name, load(name), load)
+    t.ok(experiment.question.endsWith('?') && experiment.answer !== '', name)
+    for (const seed of isLong ? [1, 2, 3] : []) {
+      const { result, errors, checks } = await runInSimulator(experiment, { seed })
+      t.equal(result, 'passed', `${name}, seed ${seed}`, { errors, failed: checks.filter(check => check.result === 'failed') })
+    }
+  }
+})
+
+t.test('an experiment that injects a fault and observes nothing has no verdict', async t => {
+  const { result, errors } = await play(`${small}steps: [{ fault: { action: kill, targets: [worker-1] } }]`)
+  t.equal(result, 'error')
+  t.match(errors[0], /^nothing was checked/)
+})

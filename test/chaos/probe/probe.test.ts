@@ -1,0 +1,140 @@
+// Tests the probe syntax, how calls add up to outages, and which node calls.
+
+import t from 'tap'
+import { readProbeFlag } from '../../../lib/chaos/experiment/index.js'
+import {
+  backendsOf,
+  type ClientSockets,
+  callService,
+  chooseCaller,
+  commandTarget,
+  ProbeTally,
+  probeLines,
+  readProbe
+} from '../../../lib/chaos/probe/index.js'
+import type { Pod, Service } from '../../../lib/kubernetes/kinds/index.js'
+
+t.test('how a probe is written', async t => {
+  t.strictSame(readProbe('service/web'), { text: 'service/web', namespace: 'default', name: 'web', path: '/' })
+  t.hasStrict(readProbe('svc/web.shop:8080/healthz?a=1'), { namespace: 'shop', name: 'web', port: 8080, path: '/healthz?a=1' })
+  for (const bad of ['web', 'pod/web', 'service/', 'service/Web', 'service/web:0', 'service/web:70000', 'service/web/a b'])
+    t.type(readProbe(bad), 'string', bad)
+})
+
+/** One call each 100 ms: `x` fails. */
+function called(tally: ProbeTally, calls: string): ProbeTally {
+  for (const [at, call] of [...calls].entries()) tally.called(at * 100, { isAnswered: call !== 'x', why: call === 'x' ? 'refused' : '' })
+  return tally
+}
+
+t.test('calls that fail in a row are one outage, with the fault behind it', async t => {
+  const tally = new ProbeTally()
+  tally.fault({ text: 'kill worker-1', atMs: 250 })(250)
+  tally.fault({ text: 'pause scheduler', atMs: 280, isOfControlPlane: true })(500)
+  tally.fault({ text: 'cut worker-2', atMs: 720 })
+  const report = called(tally, 'x..xxx..xx').report()
+  t.hasStrict(report, { calls: 10, answered: 4, share: 0.4, longestOutageMs: 300, outageCount: 3 })
+  t.strictSame(report.outages[1], {
+    ...{ atMs: 300, lastedMs: 300, calls: 3, why: 'refused', isOver: true },
+    ...{ fault: 'kill worker-1', inForce: ['pause scheduler'] }
+  })
+  t.strictSame(probeLines('service/web', report), [
+    'service/web answered 4 of 10 calls (40%); longest outage: 300ms',
+    '  60% of the calls between 0ms and 1.0s failed, in 3 outages',
+    ...['  at 0ms, for 100ms: refused', '    before any fault'],
+    ...['  at 300ms, for 300ms: refused', '    after kill worker-1'],
+    ...['  at 800ms, for 200ms until the end: refused', '    after cut worker-2']
+  ])
+})
+
+t.test('of very many outages the longest are kept, and all are counted', async t => {
+  const { outages, outageCount, longestOutageMs } = called(new ProbeTally(), `xxx.${'x.'.repeat(1_200)}`).report()
+  t.strictSame([outages.length, outageCount, longestOutageMs], [1_000, 1_201, 300])
+})
+
+t.test('latency percentiles include timeouts, but not refusals', async t => {
+  const tally = called(new ProbeTally(), 'xxx')
+  t.equal(tally.report().latencyMs, null)
+  for (let tookMs = 99; tookMs > 0; tookMs--) tally.called(0, { isAnswered: true, why: '', tookMs })
+  tally.called(0, { isAnswered: false, why: 'late', tookMs: 1000 })
+  t.strictSame(tally.report().latencyMs, { p50: 50, p90: 90, p95: 95, p99: 99, max: 1000 })
+})
+
+t.test('a probe warns if it could not keep its rate', async t => {
+  const tally = called(new ProbeTally(), '.....')
+  t.strictSame(tally.report().warnings, [])
+  tally.called(2_000, { isAnswered: true, why: '' })
+  t.match(tally.report().warnings[0], /^only 6 of 20 calls were started/)
+})
+
+t.test('the default client avoids faults, and warns about the running nodes that it avoids', async t => {
+  const nodes = (first: object) => ['a', 'b', 'c'].map(name => ({ name, isRunning: true, ...(name === 'a' && first) }))
+  t.strictSame(chooseCaller(undefined, nodes({ isRunning: false }), []), { node: 'b', warnings: [] })
+  t.match(chooseCaller(undefined, nodes({ isProxyDown: true }), []), { node: /^b$/, warnings: [/node: a/] })
+  t.match(chooseCaller(undefined, nodes({}), ['a>b']), { node: /^c$/, warnings: [/node: b/] })
+  t.strictSame(chooseCaller('a', nodes({}), ['a>b']), { node: 'a', warnings: [] })
+  t.equal(chooseCaller('a', nodes({ isRunning: false }), []), "the client's node a is not running")
+})
+
+t.test('an option that cannot take effect is rejected', async t => {
+  const rows: [string, RegExp][] = [
+    ['service/a, protocol: tcp, status: 200', /status: is not known/],
+    ['service/a/path, protocol: tcp', /cannot have a path/],
+    ['service/a, command: [ls]', /command: is not known/],
+    ['service/a, status: []', /status: must be/],
+    ['service/a, body: ""', /body: has no value/],
+    ['service/a, every: 1ms', /every: must be from 20ms/],
+    ['service/a, latency: { p99: { atMost: 1s } }', /can never fail/],
+    ['pod/a', /command: is required/],
+    ['api/read, node: a', /node: is not known/]
+  ]
+  for (const [text, error] of rows) t.match(readProbeFlag(`{ call: ${text} }`), error, text)
+})
+
+t.test('a probe warns about a lasting fault between two calls', async t => {
+  const tally = new ProbeTally(1_000)
+  tally.fault({ text: 'missed', atMs: 0 })(500)
+  tally.fault({ text: 'instant', atMs: 100 })(200)
+  tally.fault({ text: 'refused', atMs: 100 })('never')
+  tally.fault({ text: 'seen', atMs: 600 })(1_500)
+  for (const atMs of [0, 1_000]) tally.called(atMs, { isAnswered: true, why: '' })
+  t.strictSame(tally.report().warnings, ['no call was made during `missed`: lower `every`'])
+})
+
+const probe = { text: '', namespace: 'default', name: 'web', path: '/' }
+const labels = { app: 'web' }
+const podOn = (nodeName: string, containers: object[] = []) =>
+  ({
+    metadata: { namespace: 'default', name: `web-${nodeName}`, labels },
+    spec: { nodeName, containers },
+    status: { phase: 'Running' }
+  }) as unknown as Pod
+
+t.test('a lookup without a response counts as a timeout in the latency', async t => {
+  const client = {
+    sockets: 'sockets' as ClientSockets,
+    address: '127.0.0.1',
+    nameServer: '127.0.0.1',
+    random: () => 0,
+    onResolved: () => undefined
+  }
+  const flow = callService(client, probe, 80, { service: undefined, slices: [] })
+  let next = flow.next()
+  while (next.done !== true) next = flow.next({ ok: false, error: { code: 'timeout', detail: '' } } as never)
+  t.strictSame(next.value, { isAnswered: false, why: 'DNS does not respond', tookMs: 1_000 })
+})
+
+t.test('only the hook and the readiness probe of the called container count', async t => {
+  const ports = [{ port: 80 }, { port: 90, targetPort: 'metrics' }]
+  const service = { metadata: { namespace: 'default' }, spec: { selector: labels, ports } } as unknown as Service
+  const sidecar = { ports: [{ name: 'metrics', containerPort: 9090 }], lifecycle: { preStop: {} }, readinessProbe: { tcpSocket: {} } }
+  const pods = [podOn('a', [{ name: 'web' }, sidecar])]
+  t.hasStrict(backendsOf([service], pods, false, 80), [{ hasPreStop: false, skipsStartup: true }])
+  t.hasStrict(backendsOf([service], pods, false, 90), [{ hasPreStop: true, skipsStartup: false }])
+})
+
+t.test('a command prefers a pod whose kubelet runs, and warns if there is none', async t => {
+  const target = (...down: string[]) => commandTarget({ ...probe, name: 'web-*' }, [podOn('a'), podOn('b')], down)
+  t.strictSame(target('a'), { node: 'b', pod: 'web-b', container: '', warnings: [] })
+  t.match(target('a', 'b'), { warnings: [/the kubelet of a/] })
+})

@@ -1,0 +1,98 @@
+// Experiments that show what probes see. They run in the simulator, with stand-ins and with real containers.
+
+import type { Report } from '../../../lib/chaos/experiment/index.js'
+
+export interface Scenario {
+  readonly title: string
+  readonly probes: readonly object[]
+  readonly steps: readonly object[]
+  /** All of the probes' warnings, as one text. */
+  readonly warnings?: RegExp
+}
+
+/** One web server on each node, behind a Service and a headless Service. */
+export function manifestsOf(container: object, sidecars: readonly object[] = []): object[] {
+  const labels = { app: 'web' }
+  const template = {
+    metadata: { labels },
+    spec: { terminationGracePeriodSeconds: 1, containers: [...sidecars, { name: 'web', ...container }] }
+  }
+  const service = (name: string, spec: object) => ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name },
+    spec: { selector: labels, ...spec }
+  })
+  return [
+    { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata: { name: 'web' }, spec: { selector: { matchLabels: labels }, template } },
+    service('web', { ports: [{ port: 80 }] }),
+    service('headless', { clusterIP: 'None', ports: [{ port: 8080, targetPort: 80 }] })
+  ]
+}
+
+export const problemsOf = ({ errors, checks }: Report): string[] => [
+  ...errors,
+  ...checks.filter(({ result }) => result === 'failed').map(({ name, detail }) => `${name}: ${detail}`)
+]
+
+export const web = { call: 'service/web', every: '50ms' }
+export const half = { answered: { atLeast: '25%', atMost: '75%' } }
+export const few = { answered: { atMost: '25%' } }
+export const most = { answered: { atLeast: '90%' } }
+export const during = (action: string, target: string, options = {}): object[] => [
+  { fault: { action, targets: [target], ...options } },
+  { wait: '8s' }
+]
+
+/** For a cluster of two nodes. */
+export const scenarios: readonly Scenario[] = [
+  {
+    title: 'a partitioned node loses the calls to it, and its own clients lose DNS',
+    probes: [
+      { ...web, ...half },
+      { ...web, node: 'worker-1', ...few }
+    ],
+    steps: during('partition', 'worker-1'),
+    warnings: /clients on worker-1 were hit/
+  },
+  { title: 'a partitioned pod loses its calls', probes: [{ ...web, ...half }], steps: during('partition', 'pod/web-*', { pick: 1 }) },
+  {
+    title: 'a slow pod shows in the latency',
+    probes: [{ ...web, ...most, latency: { p90: { atLeast: '150ms' } } }],
+    steps: during('slow', 'pod/web-*', { pick: 1, by: '50ms' })
+  },
+  {
+    title: 'a paused pod does not respond',
+    probes: [
+      { ...web, ...half },
+      { ...web, protocol: 'tcp' } // It succeeds until the server's backlog is full.
+    ],
+    steps: during('pause', 'pod/web-*', { pick: 1 }),
+    warnings: /still accepts TCP/
+  },
+  {
+    title: 'a killed pod gives a warning',
+    probes: [web],
+    steps: [{ fault: { action: 'kill', targets: ['pod/web-*'], pick: 1 } }],
+    warnings: /a container exited/
+  },
+  {
+    title: 'a rollout without preStop gives a warning',
+    probes: [web],
+    steps: [
+      { patch: 'daemonset/web', with: { spec: { template: { metadata: { labels: { version: 'two' } } } } } },
+      { wait: { get: 'pods', selector: 'version=two', condition: 'Ready', count: 2 } }
+    ],
+    warnings: /without a preStop hook/
+  },
+  {
+    title: 'a dead node loses about half of the calls',
+    probes: [
+      { ...web, ...half },
+      { ...web, protocol: 'tcp', ...half },
+      { ...web, call: 'service/headless', ...half },
+      { ...web, node: 'worker-1', ...few }
+    ],
+    steps: during('kill', 'worker-1', { stayDown: true })
+  }
+]

@@ -1,0 +1,94 @@
+// Tests that a seed draws the same faults whatever the cluster does, and that all of them are healed afterwards.
+
+import t from 'tap'
+import { Breaker } from '../../../lib/chaos/runner/breaker.js'
+import { isDrawable, liveFaultKinds, planLiveFaults } from '../../../lib/chaos/runner/fault-plan.js'
+import { targetsOf } from '../../../lib/chaos/runner/target.js'
+import { catalogue, readFault } from '../../../lib/faults/index.js'
+import { controllerNamed } from '../../../lib/kubernetes/controllers/index.js'
+
+const actor = (address, facts = {}) => ({ address, actor: address.split('/')[1], thread: address, state: 'running', ...facts })
+const status = {
+  machines: ['control-0', 'control-1', 'control-2', 'worker-1', 'worker-2'].map(name => ({ name })),
+  actors: [
+    ...['control-0/controller-manager', 'control-0/store', 'control-1/store', 'control-2/store', 'root/fabric', 'worker-1/kubelet'].map(
+      one => actor(one)
+    ),
+    actor('worker-2/kubelet', { thread: 'root/kubelet-2-9' })
+  ],
+  leaders: { store: 'control-0/store' }
+}
+const planOf = (of, seed, forMs = 60_000) => planLiveFaults(seed, liveFaultKinds, targetsOf(of), { forMs, scale: 1 })
+
+t.test('a seed draws the same, whoever leads and whatever has been started since', async t => {
+  const since = [actor('control-0/job-controller', { actor: 'controller' }), actor('worker-1/c-1', { actor: 'container' })]
+  const later = { ...status, actors: [...since, ...status.actors], leaders: { store: 'control-1/store' } }
+  t.strictSame(planOf(later, 5), planOf(status, 5))
+  t.strictNotSame(planOf(status, 6), planOf(status, 5))
+})
+
+t.test('every kind is drawn, of every component and machine, and none lifts another', async t => {
+  const plan = planOf(status, 1, 3_600_000)
+  for (const kind of liveFaultKinds) t.ok(plan.filter(fault => fault.kind === kind).length > 20, kind)
+  const named = new Set(plan.flatMap(({ fault }) => fault?.targets.slice(0, 1) ?? []))
+  const controllers = [...named].filter(name => controllerNamed(name.split('/')[1]) !== undefined)
+  t.equal(controllers.length, 6, 'controllers that there are')
+  t.strictSame(
+    [...named].filter(name => !controllers.includes(name)).sort(),
+    [...status.machines.map(({ name }) => name), ...status.actors.map(({ address }) => address), 'root/kubelet-2-9']
+      .filter(name => name !== 'root/fabric')
+      .sort()
+  )
+  const lasting = plan.filter(({ lastsMs }) => lastsMs > 0)
+  const placeOf = ({ kind, fault }) => `${fault?.action ?? kind} ${fault?.targets[0]}`
+  const overlaps = (one, other) => other.atMs < one.atMs + one.lastsMs && other.pod === undefined && placeOf(other) === placeOf(one)
+  t.strictSame(
+    lasting.filter((one, at) => lasting.slice(at + 1, at + 20).some(other => overlaps(one, other))),
+    []
+  )
+  const faults = plan.flatMap(({ fault, pod }) => (fault ? [readFault(pod === undefined ? fault : { ...fault, targets: ['pod/a'] })] : []))
+  t.strictSame(
+    [...new Set(faults.map(({ action }) => action))].sort(),
+    catalogue.flatMap(({ name, mends }) => (mends ? [] : [name])).sort(),
+    'every fault of the catalogue is drawn in a form that it takes; one that needs options says so in `draws`'
+  )
+  t.ok(
+    lasting.every(({ fault, clock, lastsMs }) => fault?.forMs === lastsMs || clock?.end !== undefined),
+    'what lasts has an end'
+  )
+})
+
+t.test('a fault that evicts pods needs a second node', async t => {
+  const one = { ...status, actors: status.actors.filter(({ address }) => address !== 'worker-2/kubelet') }
+  t.strictSame([isDrawable('exhaust', targetsOf(status)), isDrawable('exhaust', targetsOf(one))], [true, false])
+})
+
+/** A cluster that only keeps the list of its faults. */
+function listing(faults, onFault = () => undefined) {
+  const calls = []
+  const call = async ({ method, params }) => {
+    if (method === 'faults') return { faults }
+    calls.push(`${params.action} ${params.action === 'heal' ? faults.find(({ id }) => id === params.targets[0])?.targets : params.targets}`)
+    if (params.action !== 'heal') faults.push({ id: params.id, fault: params, targets: params.targets })
+    else faults = faults.filter(({ id }) => id !== params.targets[0])
+    onFault()
+  }
+  return { calls, call }
+}
+const drawn = (action, target) => ({ atMs: 0, kind: action, text: action, lastsMs: 50_000, fault: { action, targets: [target] } })
+
+t.test('told to stop while a fault begins, it ends that one and begins no other', async t => {
+  const stopping = new AbortController()
+  const target = listing([], () => stopping.abort())
+  await new Breaker(target).run([drawn('pause', 'worker-1'), drawn('pause', 'worker-2')], 60_000, stopping.signal)
+  t.strictSame(target.calls, ['pause worker-1', 'heal worker-1'])
+})
+
+t.test('its faults stack on those of somebody else, and it heals only its own', async t => {
+  const theirs = (action, name) => ({ id: action, fault: { action, targets: [name] }, targets: [name] })
+  const faults = [theirs('cut', 'worker-1'), theirs('pause', 'worker-2/kubelet')]
+  const target = listing([...faults])
+  await new Breaker(target).run([drawn('cut', 'worker-1'), drawn('kill', 'worker-2')], 1, new AbortController().signal)
+  t.strictSame(target.calls, ['cut worker-1', 'kill worker-2', 'heal worker-1', 'heal worker-2'])
+  t.strictSame((await target.call({ method: 'faults', params: {} })).faults, faults)
+})

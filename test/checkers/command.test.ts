@@ -1,0 +1,77 @@
+// Tests the output and exit codes of `kabuki check`.
+
+import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import * as path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+import { isLong } from '../long.js'
+
+const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
+const histories = fileURLToPath(new URL('../../../test/checkers/histories/', import.meta.url))
+const check = (args: readonly string[], input: string | Buffer = '') =>
+  spawnSync(process.execPath, [command, 'check', ...args], { encoding: 'utf8', input, maxBuffer: 1 << 26 })
+
+t.test('the exit code is the verdict', async t => {
+  const cases: [file: string, code: number, says: RegExp][] = [
+    ['store-good.jsonl', 0, /^passed: 6 operations, 1 watches\n$/],
+    ['watch-back-in-time.jsonl', 1, /unique: a watch sees an event once[\s\S]*smallest failing history found[\s\S]*"partial":true/],
+    ['register-new-old-inversion.jsonl', 1, /^violated: 4 operations[\s\S]*takes effect at one instant/],
+    ['api-counter-good.jsonl', 0, /^passed: 3 operations\n$/],
+    ['api-stale-read.jsonl', 1, /^violated: 3 operations\n\na read without a resourceVersion sees everything/],
+    ['lease-ends-before-its-time.jsonl', 1, /^violated: 7 operations[\s\S]*a lease lives for its time[\s\S]*\(4 lines, valid input/],
+    // To search up to the bound takes half a minute: `npm run test:long`.
+    ...(isLong ? ([['store-odd-puts-unknown.jsonl', 3, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]] as const) : [])
+  ]
+  for (const [file, code, says] of cases) {
+    const { status, stdout, stderr } = check([path.join(histories, file)])
+    t.equal(status, code, file)
+    t.match(stdout, says)
+    t.equal(stderr, '')
+  }
+})
+
+t.test('bad input', async t => {
+  for (const [args, input, says] of [
+    [['/nowhere/x.jsonl'], '', /x\.jsonl: no such file/],
+    [['-'], 'hello\n', /standard input: line 1: invalid JSON/],
+    [['-'], '', /there is no header/],
+    [
+      ['-'],
+      '{"format":"kabuki history","version":1,"kind":"api"}\n{"op":"get","id":-1}\n',
+      /standard input: line 2: id: expected a non-negative integer, got -1/
+    ],
+    [[histories], '', /EISDIR/]
+  ] as const) {
+    const { status, stdout, stderr } = check(args, input)
+    t.equal(status, 2)
+    t.match(stderr, says)
+    t.equal(stdout, '')
+  }
+})
+
+t.test('as Windows saves it; and what it holds is printed as text', async t => {
+  const text = readFileSync(path.join(histories, 'register-new-old-inversion.jsonl'), 'utf8')
+  const hostile = text.replaceAll('"client":"', '"client":"\\u001b[2J\\u009b\\u202e').replaceAll('\n', '\r\n')
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    const { status, stdout } = check(['-'], Buffer.from(`\ufeff${hostile}`, encoding))
+    t.equal(status, 1, encoding)
+    t.ok(stdout.includes('\\u001b[2J\\u009b\\u202e'), stdout)
+    t.match(stdout, /^[\n -~]+$/)
+  }
+})
+
+t.test('as data, from standard input, and as a page', async t => {
+  const page = path.join(t.testdir(), 'page.html')
+  const trace = path.join(path.dirname(page), 'history.trace')
+  const input = readFileSync(path.join(histories, 'store-stale-read-paused.jsonl'), 'utf8')
+  const { status, stdout } = check(['-', '-o', 'json', '--html', page, '--trace', trace], input)
+  t.match(readFileSync(trace, 'utf8'), /^\{"what":"trace"[\s\S]*\{"what":"verdict"/)
+  t.equal(status, 1)
+  const { verdict, operations, violations, smallest } = JSON.parse(stdout)
+  t.hasStrict({ verdict, operations }, { verdict: 'violated', operations: 3 })
+  t.equal(violations.length, 1)
+  const again = check(['-'], smallest.map((line: unknown) => JSON.stringify(line)).join('\n'))
+  t.equal(again.status, 1, 'the smallest history is a history')
+  t.match(readFileSync(page, 'utf8'), /^<!doctype html>[\s\S]*etcd issue 20418[\s\S]*<\/html>\n$/)
+})

@@ -1,0 +1,91 @@
+// Tests the checks on the states and logs that store members report.
+
+import t from 'tap'
+import { checkCluster, guarantees, type LogFact } from '../../lib/checkers/index.js'
+
+t.test('members are judged right', async t => {
+  const state = { member: 'a', hash: 1, revision: 5, compactRevision: 0 }
+  const leader = { member: 'a', term: 1, atUs: 0 }
+  t.strictSame(checkCluster({ leaders: [leader, { ...leader, member: 'b', term: 2 }], states: [state, { ...state, member: 'b' }] }), [])
+  t.hasStrict(checkCluster({ leaders: [leader, { ...leader, member: 'b' }], states: [] }), [{ guarantee: guarantees.oneLeader }])
+  for (const wrong of [{ hash: 2 }, { revision: 4 }, { compactRevision: 1 }])
+    t.hasStrict(checkCluster({ leaders: [], states: [state, { ...state, ...wrong }] }), [{ guarantee: guarantees.equalStates }])
+})
+
+t.test('logs of members are judged right', async t => {
+  type Part = [member: string, term: number, commit: number, log: string, isLeader?: boolean] // The log: index.term.hash of each entry.
+  const entriesOf = (log: string): LogFact['entries'] =>
+    log.split(' ').map(entry => {
+      const [index = 0, term = 0, hash = 0] = entry.split('.').map(Number)
+      return { index, term, hash }
+    })
+  const factsOf = (parts: readonly Part[]): LogFact[] =>
+    parts.map(([member, term, commit, log, isLeader = false], at) => {
+      const entries = entriesOf(log)
+      return { member, atUs: at, term, isLeader, commit, lastIndex: entries.at(-1)?.index ?? 0, entries }
+    })
+  const cases: { name: string; parts: Part[]; broken?: string }[] = [
+    { name: 'nothing', parts: [] },
+    {
+      name: 'one behind the other',
+      parts: [
+        ['a', 1, 3, '1.1.7 2.1.8 3.1.9', true],
+        ['b', 1, 1, '1.1.7 2.1.8'],
+        ['c', 1, 3, '3.1.9']
+      ]
+    },
+    {
+      name: 'what was not committed is replaced',
+      parts: [
+        ['a', 1, 1, '1.1.7 2.1.8', true],
+        ['b', 2, 2, '1.1.7 2.2.5', true],
+        ['a', 2, 2, '1.1.7 2.2.5']
+      ]
+    },
+    {
+      name: 'one index and term, two entries',
+      parts: [
+        ['a', 1, 0, '1.1.7'],
+        ['b', 1, 0, '1.1.8']
+      ],
+      broken: guarantees.logMatching
+    },
+    {
+      name: 'the same entry after different ones',
+      parts: [
+        ['a', 3, 0, '1.1.7 2.3.9'],
+        ['b', 3, 0, '1.2.7 2.3.9']
+      ],
+      broken: guarantees.logMatching
+    },
+    {
+      name: 'a leader without what was committed before its term',
+      parts: [
+        ['a', 1, 2, '1.1.7 2.1.8', true],
+        ['b', 2, 1, '1.1.7', true]
+      ],
+      broken: guarantees.leaderCompleteness
+    },
+    {
+      name: 'a leader with something else where it was committed',
+      parts: [
+        ['a', 1, 2, '1.1.7 2.1.8', true],
+        ['b', 3, 0, '1.1.7 2.2.8', true]
+      ],
+      broken: guarantees.leaderCompleteness
+    },
+    {
+      name: 'members that committed different entries',
+      parts: [
+        ['a', 1, 2, '1.1.7 2.1.8'],
+        ['b', 2, 2, '2.2.8']
+      ],
+      broken: guarantees.committedSame
+    }
+  ]
+  for (const { name, parts, broken } of cases) {
+    const violations = checkCluster({ leaders: [], states: [], logs: factsOf(parts) })
+    if (broken === undefined) t.strictSame(violations, [], name)
+    else t.equal(violations[0]?.guarantee, broken, name)
+  }
+})

@@ -1,0 +1,72 @@
+// What can be done to a machine or an actor: every fault has its healing, and each is a deed that a cluster accepts.
+
+import t from 'tap'
+import { choicesFor, faultsFor, readAction } from '../../lib/dashboard/actions/index.js'
+import { catalogue } from '../../lib/faults/index.js'
+
+const manner = { stayDown: false, other: undefined, delayMs: 200 }
+const machine = { target: 'worker-1', isMachine: true, state: 'running', leads: false, isHindered: false }
+const titles = (subject, how = manner) => choicesFor(subject, how).map(({ title }) => title)
+
+t.test('what is offered is what makes sense now', async t => {
+  t.strictSame(titles(machine), ['Cut the power', 'Kill', 'Pause', 'Partition', 'Slow down'])
+  t.strictSame(titles({ ...machine, state: 'paused', isHindered: true }), [
+    'Cut the power',
+    'Kill',
+    'Resume',
+    'Partition',
+    'Slow down',
+    'Heal links'
+  ])
+  t.strictSame(titles({ ...machine, state: 'down' }), ['Restart', 'Partition', 'Slow down'])
+  t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false }), ['Kill', 'Pause'])
+  t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false, state: 'down' }), ['Restart'])
+})
+
+t.test('each is a deed, in the manner that was chosen', async t => {
+  const choices = ['running', 'paused', 'down'].flatMap(state =>
+    choicesFor({ ...machine, state, isHindered: true }, { stayDown: true, other: 'worker-2', delayMs: 20 })
+  )
+  for (const { fault, hint } of choices) {
+    t.hasStrict(readAction(fault), fault)
+    t.ok(hint.endsWith('.'), hint)
+  }
+  t.match(choices.find(({ fault }) => fault.action === 'kill').hint, /stays down until you restart it/)
+  t.hasStrict(choices.find(({ fault }) => fault.action === 'slow').fault, { targets: ['worker-1', 'worker-2'], delayMs: 20 })
+})
+
+t.test('every fault of the catalogue is offered somewhere, and only where it can hit', async t => {
+  const namesAt = victim => faultsFor(victim).map(({ name }) => name)
+  const offered = ['machine', 'member', 'node', 'pod', 'api'].flatMap(namesAt)
+  t.strictSame(
+    catalogue.filter(({ name, mends }) => mends !== true && !offered.includes(name)),
+    []
+  )
+  t.strictSame(
+    ['machine', 'node', 'pod'].map(victim => ['kill', 'cut', 'shutdown', 'crash'].filter(name => namesAt(victim).includes(name))),
+    [
+      ['kill', 'cut'],
+      ['kill', 'cut', 'shutdown'],
+      ['kill', 'crash']
+    ]
+  )
+  const ofDisks = victim => namesAt(victim).filter(name => name.endsWith('-disk')).length
+  t.strictSame(['machine', 'member', 'node'].map(ofDisks), [0, 4, 0], 'only a member of the store has a disk that can fail')
+})
+
+t.test('the route takes a fault, and the form that it was released with', async t => {
+  const cut = { action: 'cut', targets: ['a', 'b'] }
+  t.strictSame(readAction({ deed: 'cut', target: 'a', other: 'b' }), cut)
+  t.strictSame(readAction({ ...cut, for: '2s' }), { ...cut, forMs: 2_000 })
+  t.strictSame(readAction({ deed: 'kill', target: 'a', power: false, stayDown: true }), { action: 'kill', targets: ['a'], stayDown: true })
+  t.strictSame(readAction({ deed: 'heal' }), { action: 'heal', targets: [] })
+  t.strictSame(readAction({ deed: 'remove', key: 'pods/default/a' }), { action: 'remove', key: 'pods/default/a' })
+  t.match(readAction({ ...cut, colour: 'red' }), /cut has no option colour/)
+})
+
+t.test('to scale takes a count, and to restart a key', async t => {
+  const scale = { action: 'scale', key: 'deployments/default/web' }
+  t.strictSame(readAction({ ...scale, replicas: 0 }), { ...scale, replicas: 0 })
+  for (const replicas of [undefined, -1, 1.5, '3', 2 ** 31]) t.match(readAction({ ...scale, replicas }), /^replicas must be a whole number/)
+  t.equal(readAction({ action: 'restart' }), 'restart needs the key of an object')
+})

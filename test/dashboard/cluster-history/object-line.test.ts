@@ -1,0 +1,50 @@
+// An object as a line of a trace: cut out of its text, it says what reading it would.
+
+import t from 'tap'
+import { objectLine, storedObject } from '../../../lib/dashboard/cluster-history/index.js'
+import { packed } from '../../../lib/runtime/std/index.js'
+import { traceLine } from '../../../lib/runtime/trace/index.js'
+
+const key = 'configmaps/default/a'
+const managedFields = [{ manager: 'kubectl', fieldsV1: { 'f:data': { 'f:]"}': {} } } }, { manager: '"managedFields":[{' }]
+const annotations = { 'last-applied': '{"metadata":{"managedFields":[{"a":"\\\\"}],"x":"]"}}\n' }
+const object = (metadata: object, more: object = {}, kind = 'ConfigMap') => ({ kind, apiVersion: 'v1', metadata, ...more })
+const kvOf = (value: unknown) => ({
+  key: `/registry/${key}`,
+  value: packed(new TextEncoder().encode(typeof value === 'string' ? value : JSON.stringify(value))),
+  createRevision: 1,
+  modRevision: 9,
+  version: 1,
+  lease: 0
+})
+
+t.test('it says what is stored, without managed fields and with its revision', async t => {
+  const data = { 'a"b': '\\', text: '"managedFields":[1]', 'ü\u2028': '{' }
+  const objects = [
+    object({ name: 'a' }),
+    object({ name: 'a', managedFields }, { data }),
+    object({ managedFields, name: 'a' }, { data }),
+    object({ name: 'a', annotations, managedFields, labels: { managedFields: 'x' } }),
+    object({ name: 'a', annotations, ownerReferences: [{ uid: '7' }] }, { spec: { managedFields: [1, 2] } }),
+    object({ name: 'a', managedFields: [] }, { data: { much: 'much '.repeat(30_000) } })
+  ]
+  for (const one of objects) {
+    const kv = kvOf(one)
+    const line = objectLine(5, key, kv) ?? ''
+    t.ok(line.endsWith('}\n') && line.indexOf('\n') === line.length - 1)
+    t.strictSame(JSON.parse(line), JSON.parse(traceLine(storedObject(5, { type: 'put', kv }) as any)))
+  }
+})
+
+t.test('what has secrets, or was written by somebody else, is to be read', async t => {
+  const others = [
+    object({ name: 'a' }, { data: { password: 'eA==' } }, 'Secret'),
+    '{"a":1}',
+    'not json',
+    '',
+    '{"kind":"A","metadata":{}',
+    '{\n"kind":"A"}'
+  ]
+  for (const other of others) t.equal(objectLine(5, key, kvOf(other)), undefined)
+  t.equal(objectLine(5, key, kvOf(JSON.stringify(object({ name: 'a' }), null, 1))), undefined)
+})

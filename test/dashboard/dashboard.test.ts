@@ -1,0 +1,264 @@
+// The dashboard alone: who may ask it for what, what it tells of objects and messages, and what becomes of a browser that does not read.
+
+import t from 'tap'
+import { dashboard } from '../../actors/dashboard.js'
+import { StreamReader } from '../../lib/dashboard/stream/index.js'
+import { refuse } from '../../lib/runtime/actor/index.js'
+import { until } from '../e2e/cluster.js'
+import { TestHost } from '../kubernetes/apiserver/fixture-host.js'
+import { MemoryStore, memberActor } from '../kubernetes/apiserver/fixture-store.js'
+
+const token = 'a-token-of-32-characters-exactly'
+const sent = new Map<number, any>()
+const deeds: any[] = []
+const stuck = new Set<number>()
+let owner = ''
+const told: any[] = [{ what: 'clock', atUs: 5_000_000, clusterMs: Date.now(), scale: 1 }]
+
+/** Ports that note what they are told. */
+const port = (name: string, on: object) => (its: string) => {
+  if (name === 'http') owner = its
+  return { name, init: () => null, on } as any
+}
+const host = new TestHost({
+  http: port('http', {
+    listen: () => ({ port: 4_444 }),
+    respond: (_ctx: any, _state: any, { id, status, headers, body }: any) =>
+      void sent.set(id, { status, headers, text: Buffer.from(body).toString() }),
+    begin: (_ctx: any, _state: any, { id, status, headers }: any) => void sent.set(id, { status, headers, text: '' }),
+    write(ctx: any, _state: any, { ids: [id], bytes }: any) {
+      sent.get(id).text += Buffer.from(bytes).toString()
+      return stuck.has(id) ? ctx.defer() : undefined
+    },
+    end: (_ctx: any, _state: any, { ids: [id] }: any) => void Object.assign(sent.get(id), { ended: true }),
+    abort: (_ctx: any, _state: any, { ids: [id] }: any) => void Object.assign(sent.get(id), { aborted: true })
+  }),
+  resources: port('resources', {
+    read: (_ctx: any, _state: any, { name }: any) =>
+      name === 'page/index.html' ? Buffer.from('<html data-source="trace">') : refuse('not found', name)
+  }),
+  trace: port('trace', { next: () => ({ records: told.splice(0), isMore: false }), watch: () => undefined }),
+  control: port('control', {
+    request(_ctx: any, _state: any, call: any) {
+      if (call.method === 'deeds')
+        return [{ what: 'deed', deed: 'kill', text: 'You did it', targets: ['a'], isHarm: true, atUs: 4_000_000 }]
+      deeds.push(call)
+      return call.params.targets[0] === 'nobody' ? refuse('refused', 'there is no nobody') : { done: 'killed it' }
+    }
+  })
+})
+t.teardown(() => host.close())
+const store = new MemoryStore()
+const stores = ['control-0/store', 'control-1/store']
+for (const member of stores) host.start(member, memberActor, store)
+const put = (key: string, value: object): void =>
+  void store.mvcc.apply({
+    type: 'txn',
+    compares: [],
+    success: [{ type: 'put', key: `/registry/${key}`, value: Buffer.from(JSON.stringify(value)) }],
+    failure: []
+  })
+const configMap = (name: string, more: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name, managedFields: [] },
+  ...more
+})
+put('configmaps/default/old', configMap('old'))
+for (const n of [1, 2]) put('configmaps/default/busy', configMap('busy', { n }))
+put('events/default/old', { apiVersion: 'v1', kind: 'Event', metadata: { name: 'old' }, type: 'Normal' })
+host.start('root/dashboard', dashboard, { token, title: 'a test', controlSocket: '/nowhere', stores, apiservers: [] })
+await until('it listens', async () => owner !== '')
+
+let ids = 0
+const ask = (path: string, more: object = {}): number => {
+  const id = ++ids
+  const body = {
+    id,
+    method: 'GET',
+    path,
+    headers: { host: '127.0.0.1:7400' },
+    body: new Uint8Array(0),
+    client: null,
+    remoteAddress: '127.0.0.1',
+    ...more
+  }
+  host.dispatcher.deliver({
+    kind: 'tell',
+    from: 'root/dashboard:http',
+    to: owner,
+    life: 0,
+    id: 0,
+    type: 'httpRequest',
+    body,
+    count: 0,
+    stamp: 0
+  })
+  host.posted()
+  return id
+}
+const answer = async (path: string, more: object = {}): Promise<any> => {
+  const id = ask(path, more)
+  return until(`an answer to ${path}`, async () => sent.get(id), 60_000)
+}
+
+t.test('who may ask for what', async t => {
+  const home = `/${token}/`
+  const rows: (readonly [path: string, request: object, status: number, text: string | RegExp])[] = [
+    ['/', {}, 401, ''],
+    ['', {}, 401, ''],
+    ['/deed', { method: 'POST' }, 401, ''],
+    [`/${token.slice(1)}/`, {}, 401, ''],
+    [`/${token}x/`, { headers: { host: 'evil.example' } }, 401, ''],
+    [home, {}, 200, '<html data-source="live">'],
+    [home, { headers: { host: 'localhost:1234' } }, 200, /live/],
+    [`/${token}`, {}, 308, /./],
+    [home, { headers: { host: 'evil.example:7400' } }, 403, /only served at/],
+    [home, { headers: { host: '127.0.0.1.evil.example' } }, 403, /only served at/],
+    [home, { headers: {} }, 403, /only served at/],
+    [home, { headers: { host: '127.0.0.1:7400', origin: 'http://127.0.0.1:7400' } }, 200, /live/],
+    [home, { headers: { host: '127.0.0.1:7400', origin: 'http://127.0.0.1:3000' } }, 403, /cross-origin/],
+    [home, { headers: { host: '127.0.0.1:7400', origin: 'null' } }, 403, /cross-origin/],
+    [home, { method: 'POST' }, 405, /use GET/],
+    [`${home}deed`, {}, 405, /use POST/],
+    [`${home}experiment/start`, {}, 405, /use POST/],
+    [`${home}experiment/start`, { method: 'POST', body: Buffer.from('{') }, 400, /must be JSON/],
+    [`${home}experiment/start`, { method: 'POST', body: Buffer.alloc(1 << 20) }, 413, /the limit is 768 KiB/],
+    [`${home}../schemas.json`, {}, 404, /not found/],
+    [`${home}..%2fschemas.json`, {}, 404, /not found/],
+    [`${home}nope.js`, {}, 404, /not found/],
+    [`${home}stream?since=x`, {}, 400, /since must be/],
+    [`${home}trace?for=x`, {}, 400, /"for" must be/],
+    [`${home}deed`, { method: 'POST', fault: 'too large' }, 413, /too large/],
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{') }, 400, /a JSON object/],
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{"deed":"fly"}') }, 400, /unknown action "fly"/],
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"drop","targets":["a","b"]}') }, 400, /drop needs a simulated cluster/],
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"timeout","targets":["a"]}') }, 400, /timeout needs a simulated cluster/]
+  ]
+  for (const [path, request, status, text] of rows) {
+    const reply = await answer(path, request)
+    t.match(reply, { status, text }, `${path} ${JSON.stringify(request)}`)
+    t.match(reply.headers, { 'referrer-policy': 'no-referrer', 'content-security-policy': /default-src 'none'.*frame-ancestors 'none'/ })
+  }
+})
+
+t.test('a ticket leads to the page once', async t => {
+  host.dispatcher.deliver({
+    kind: 'tell',
+    from: 'root/main',
+    to: owner,
+    life: 0,
+    id: 0,
+    type: 'expect',
+    body: { ticket: 'once' },
+    count: 0,
+    stamp: 0
+  })
+  t.hasStrict(await answer('/once/', { headers: { host: 'evil.example' } }), { status: 403 })
+  t.hasStrict(await answer('/once/'), { status: 303, headers: { location: `/${token}/` } })
+  t.match(await answer('/once/'), { status: 401, text: /^$/ })
+})
+
+t.test('a stream tells what was and what comes, and goes on where it was interrupted', async t => {
+  const id = ask(`/${token}/stream?after=`)
+  const records = (): any[] => {
+    const wholes = new StreamReader().take(sent.get(id)?.text ?? '')
+    return wholes.flatMap(whole => whole.records)
+  }
+  const sees = (what: string, pattern: (record: any) => boolean) => until(what, async () => records().some(pattern), 60_000)
+  await sees('what was there', ({ key }) => key === 'configmaps/default/old')
+  await sees('what was done', ({ text }) => text === 'You did it')
+  put('secrets/default/s', {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 's', annotations: { a: 'hush' } },
+    data: { password: 'aHVzaA==' }
+  })
+  host.kill('control-0/store')
+  put('configmaps/default/new', configMap('new'))
+  await sees('what came when a member was dead', ({ key }) => key === 'configmaps/default/new')
+  t.hasStrict(
+    records().find(({ key }) => key === 'secrets/default/s'),
+    { object: { data: { password: '(not shown)' } } }
+  )
+  t.notMatch(sent.get(id).text, /hush|aHVzaA/)
+  const marks = sent.get(id).text.match(/"at":"([^"]+)"/g)
+  const mark = marks.at(-1).slice(6, -1)
+  told.push({ what: 'note', atUs: 6_000_000, address: 'a/b', event: 'later', fields: {} })
+  const again = ask(`/${token}/stream?after=${mark}`)
+  await until('what came after the mark', async () => sent.get(again)?.text.includes('later'), 60_000)
+  t.notMatch(sent.get(again).text, /isAnew|configmaps/, 'and nothing twice')
+  const other = ask(`/${token}/stream?after=1-other.3`)
+  await until('all of it', async () => sent.get(other)?.text.includes('later'), 60_000)
+  t.match(sent.get(other).text, /isAnew.*configmaps/s, 'for whoever comes with the mark of another life')
+})
+
+t.test('however much happens, each object is told once and in order', async t => {
+  const id = ask(`/${token}/stream?after=`)
+  const names = Array.from({ length: 400 }, (_, n) => `many-${n}`)
+  for (const [n, name] of names.entries()) {
+    put(`configmaps/default/${name}`, configMap(name))
+    if (n % 20 === 0) await new Promise(resolve => setTimeout(resolve, 1))
+  }
+  const found = (): any[] =>
+    new StreamReader()
+      .take(sent.get(id)?.text ?? '')
+      .flatMap(whole => whole.records as any[])
+      .filter(({ key = '' }) => key.startsWith('configmaps/default/many-'))
+  await until('all of them', async () => found().length >= names.length, 60_000)
+  t.strictSame(
+    found().map(({ object }) => object.metadata.name),
+    names
+  )
+  const times = found().map(({ atUs }) => atUs)
+  t.strictSame(
+    times,
+    [...times].sort((a, b) => a - b)
+  )
+})
+
+t.test('a stream can start at the present, and the past comes in a second request', async t => {
+  const wholesOf = (id: number) => new StreamReader().take(sent.get(id)?.text ?? '')
+  const versionsIn = (id: number): number[] =>
+    wholesOf(id).flatMap(({ records }) => records.flatMap((one: any) => (one.key === 'configmaps/default/busy' ? [one.object.n] : [])))
+  const whole = ask(`/${token}/stream`)
+  put('configmaps/default/busy', configMap('busy', { n: 3 }))
+  await until('all versions', async () => versionsIn(whole).length === 3)
+  const present = ask(`/${token}/stream?since=now`)
+  const { mark } = await until('the snapshot', async () => wholesOf(present).find(({ untilUs }) => untilUs !== undefined))
+  t.strictSame(versionsIn(present), [3])
+  const [past, unknown] = [ask(`/${token}/stream?before=${mark}`), ask(`/${token}/stream?before=other.1`)]
+  await until('the past', async () => sent.get(past)?.ended && sent.get(unknown)?.aborted)
+  t.strictSame([versionsIn(past), wholesOf(past).at(-1)?.mark], [[1, 2, 3], mark])
+  t.strictSame(
+    [present, past].map(id => sent.get(id).text.includes('events/default/old')),
+    [false, true],
+    'earlier Events are a part of the past'
+  )
+})
+
+t.test('who does not read is sent one piece, and the others all', async t => {
+  const slow = ids + 1
+  stuck.add(slow)
+  ask(`/${token}/stream`)
+  await until('it begins', async () => sent.get(slow)?.text !== '' && sent.get(slow) !== undefined, 60_000)
+  const { length } = sent.get(slow).text
+  const quick = ask(`/${token}/trace`)
+  put('configmaps/default/third', configMap('third'))
+  await until('the end', async () => sent.get(quick)?.ended, 60_000)
+  t.match(sent.get(quick).text, /third/)
+  t.notMatch(sent.get(quick).text, /"what":"mark"/, 'a trace to be saved has no marks')
+  t.equal(sent.get(slow).text.length, length)
+  for (let id = 0; id < 20; id++) ask(`/${token}/stream`)
+  t.match(await answer(`/${token}/stream`), { status: 503, text: /already open/ })
+})
+
+t.test('what somebody does goes the way of kabuki chaos, and all who look are told', async t => {
+  const post = (deed: object) => answer(`/${token}/deed`, { method: 'POST', body: Buffer.from(JSON.stringify(deed)) })
+  t.hasStrict(await post({ deed: 'kill', target: 'control-0/store', power: true }), { status: 200, text: 'killed it\n' })
+  t.hasStrict(deeds.at(-1), { socket: '/nowhere', method: 'chaos', params: { action: 'kill', targets: ['control-0/store'], power: true } })
+  t.hasStrict(await post({ deed: 'slow', target: 'a', other: 'b', delayMs: 50 }), { status: 200 })
+  t.hasStrict(deeds.at(-1).params, { action: 'slow', targets: ['a', 'b'], delayMs: 50 })
+  t.hasStrict(await post({ deed: 'pause', target: 'nobody' }), { status: 409, text: 'there is no nobody\n' })
+  t.match(await post({ deed: 'remove', key: 'pods/default/none' }), { status: 422, text: /none does not exist/ })
+})

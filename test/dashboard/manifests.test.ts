@@ -1,0 +1,85 @@
+// Objects as somebody writes them into the page: applied by a server, and what is said of texts that are wrong.
+
+import t from 'tap'
+import { applyText, changeObjects, removeObject } from '../../lib/dashboard/manifests/index.js'
+import { ApiClient } from '../../lib/kubernetes/client/index.js'
+import { TestCluster } from '../kubernetes/apiserver/fixture-cluster.js'
+
+const cluster = await TestCluster.start()
+t.teardown(() => cluster.close())
+
+/** What a flow comes to that uses the API. */
+const performed = (flow: (client: ApiClient) => Generator<any, any, any>): Promise<any> =>
+  new Promise(resolve => {
+    const performer = {
+      name: 'performer',
+      init: (ctx: any) =>
+        void ctx.run(
+          (function* () {
+            resolve(yield* flow(new ApiClient(ctx, { apiservers: ['control-0/apiserver' as never], fieldManager: 'page' })))
+          })()
+        ),
+      on: {}
+    }
+    cluster.host.start(`root/performer-${++performers}`, performer)
+  })
+let performers = 0
+const apply = (text: string) => performed(client => applyText(client, text))
+
+t.test('what is written is applied, one after the other', async t => {
+  const two =
+    'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {at: 9:30}\n---\n---\nkind: Namespace\r\napiVersion: v1\r\nmetadata: {name: shop}\n'
+  t.strictSame(await apply(two), { ok: true, text: 'ConfigMap a, Namespace shop were applied.' })
+  t.hasStrict(await cluster.get('/api/v1/namespaces/default/configmaps/a'), { body: { data: { at: '9:30' } } })
+  const items = ['b', 'c'].map(name => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'shop' } }))
+  t.hasStrict(await apply(JSON.stringify({ apiVersion: 'v1', kind: 'List', items })), { ok: true })
+  t.hasStrict(await performed(client => removeObject(client, items[0])), { ok: true })
+  t.match(await performed(client => removeObject(client, items[0])), { ok: false, text: /was already deleted/ })
+})
+
+t.test('what is wrong is said, with what was done before it', async t => {
+  const good = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: good}\n---\n'
+  const rows = [
+    ['# nothing', /no object/],
+    ['hello', /needs apiVersion/],
+    ['apiVersion: v1\nkind: Pod', /needs apiVersion, kind and metadata.name/],
+    ['a: [1', /not valid YAML/],
+    [`${good}kind: Pod`, /^Object 2 needs/],
+    [`${good}apiVersion: v2\nkind: Cat\nmetadata: {name: tom}`, /^Cat tom: this cluster has no kind Cat in v2.*ConfigMap good was applied/],
+    [`${good}apiVersion: v1\nkind: ConfigMap\nmetadata: {name: Bad_}`, /^ConfigMap Bad_: .*Invalid value.*ConfigMap good was applied/],
+    ['apiVersion: ../../x\nkind: Cat\nmetadata: {name: tom}', /no kind Cat/],
+    [good.repeat(1001), /the limit is 1000/]
+  ] as const
+  for (const [text, says] of rows) t.match(await apply(text), { ok: false, text: says }, text.slice(0, 60))
+})
+
+t.test('each kind is scaled and restarted as kubectl allows it', async t => {
+  const template = { metadata: { labels: { app: 'a' } }, spec: { containers: [{ name: 'a', image: 'nginx' }] } }
+  const workload = (kind: string, name: string, more = {}) => ({
+    ...{ apiVersion: 'apps/v1', kind, metadata: { name, namespace: 'default' } },
+    spec: { selector: { matchLabels: { app: 'a' } }, template, ...more }
+  })
+  const change = (object: any, action: object) =>
+    performed(client => changeObjects(client, { key: 'it', ...action } as never, object, 1_500))
+  const rows = [
+    [workload('Deployment', 'a'), /was scaled to 3/, /was restarted/],
+    [workload('Deployment', 'paused', { paused: true }), /was scaled to 3/, /is paused and cannot/],
+    [workload('StatefulSet', 'a'), /was scaled to 3/, /was restarted/],
+    [workload('DaemonSet', 'a'), /cannot be scaled/, /was restarted/],
+    [workload('ReplicaSet', 'a'), /was scaled to 3/, /cannot be restarted/]
+  ] as const
+  for (const [object, scaledText, restartedText] of rows) {
+    await apply(JSON.stringify(object))
+    const scaled = await change(object, { action: 'scale', replicas: 3 })
+    const restarted = await change(object, { action: 'restart' })
+    t.match([scaled.text, restarted.text], [scaledText, restartedText], object.kind)
+    const { spec } = (await cluster.get(`/apis/apps/v1/namespaces/default/${object.kind.toLowerCase()}s/${object.metadata.name}`)).body
+    t.equal(spec.replicas, scaled.ok ? 3 : undefined)
+    t.strictSame(
+      spec.template.metadata.annotations,
+      restarted.ok ? { 'kubectl.kubernetes.io/restartedAt': '1970-01-01T00:00:01Z' } : undefined
+    )
+  }
+  t.match(await change(rows[0][0], { action: 'restart' }), { ok: false, text: /less than a second ago/ })
+  t.match(await change(workload('Deployment', 'gone'), { action: 'scale', replicas: 1 }), { ok: false, text: /not found/ })
+})

@@ -1,0 +1,90 @@
+// Messages and Raft in a real browser: the diagram tells what the trace holds, and leads from a request to the containers that came of it.
+
+import t from 'tap'
+import { Chronicle } from '../../lib/dashboard/cluster-history/index.js'
+import { Playground } from '../../lib/dashboard/playground/index.js'
+import { makerOf, saying, topics, wisher } from '../../lib/dashboard/views/index.js'
+import { traceLine, traceVersion } from '../../lib/runtime/trace/index.js'
+import { openTrace, unlessChromium } from './browser.js'
+import { cast, web } from './playground/cast.js'
+
+const timeout = 60_000
+const second = 1_000_000
+
+function played() {
+  const records = []
+  const playground = new Playground({ cast, seed: 7, record: record => record.what === 'detail' || records.push(record) })
+  playground.run(2 * second)
+  playground.perform({ action: 'apply', text: web })
+  playground.run(3 * second)
+  const chronicle = new Chronicle()
+  chronicle.add(records)
+  const head = { what: 'trace', version: traceVersion, source: 'simulator', title: 'a deployment', beganMs: 0 }
+  return { chronicle, trace: [head, ...records].map(traceLine).join('') }
+}
+
+t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
+  const { chronicle, trace } = played()
+  const { page, faults } = await openTrace(t, trace, timeout)
+  await page.getByRole('tab', { name: 'Messages' }).click()
+  const lookAt = us => page.getByRole('slider', { name: 'Displayed time' }).fill(String(us))
+  /** The less it is, the nearer to a mark one can look without being taken there. */
+  const show = label => page.getByRole('combobox', { name: 'Timeline range' }).selectOption({ label })
+  const maker = makerOf(chronicle, 'deployments/default/web')
+
+  await t.test('the list has the messages of the trace in that time, and the diagram says as many', async t => {
+    const diagram = page.getByRole('application', { name: 'Messages over time' })
+    await diagram.focus()
+    for (let presses = 0; presses < 9; presses++) await page.keyboard.press('+')
+    await show('1 s')
+    await lookAt(maker.atUs + 2_000)
+    const summary = page.locator('.message-list summary')
+    await summary.filter({ hasText: 'in 3.9 ms' }).click()
+    const spanUs = (2 * second) / 2 ** 9
+    const seen = chronicle
+      .messagesBetween(maker.atUs + 2_000 - spanUs, maker.atUs + 2_000)
+      .filter(wisher({ topics: new Set(topics), text: '' }))
+    t.ok(seen.length > 5, `${seen.length} messages`)
+    t.match(await summary.textContent(), new RegExp(`^${seen.length} messages in 3.9 ms`))
+    const lines = await page.locator('.message-list li').allTextContents()
+    t.equal(lines.length, seen.length)
+    for (const [at, message] of seen.entries()) t.ok(lines[at].includes(`${message.from} → ${message.to} ${saying(message)}`), lines[at])
+  })
+
+  await t.test('a request is followed to the containers', async t => {
+    await page.locator('.message-list').getByText('root/you → control-0/apiserver asks to patch deployments/default/web').click()
+    const steps = page.getByRole('complementary', { name: 'Causes and consequences' })
+    await steps.getByText('scheduler binds 4 pods').waitFor()
+    await steps
+      .getByText(/kubelet patches the status of .*: running and ready/)
+      .first()
+      .waitFor()
+    await page.keyboard.press('Escape')
+    await steps.waitFor({ state: 'detached' })
+    t.equal(await steps.count(), 0, 'and no longer, once one is done')
+  })
+
+  await t.test('what is not in the time shown is found elsewhere', async t => {
+    const search = page.getByRole('searchbox', { name: 'Search messages' })
+    await show('all')
+    await lookAt(second)
+    await search.fill('root/you deployments web')
+    await page.getByRole('button', { name: 'Find the nearest match' }).click()
+    await page.locator('.message-list').getByText('root/you → control-0/apiserver asks to patch deployments/default/web').waitFor()
+    await search.fill('nobody ever said that')
+    await page.getByRole('button', { name: 'Find the nearest match' }).click()
+    await page.getByText('No recorded message matches.').waitFor()
+    await search.fill('')
+    t.pass()
+  })
+
+  await t.test('Raft says who leads, and how it was elected', async t => {
+    await page.getByRole('tab', { name: 'Raft' }).click()
+    await page.getByRole('heading', { name: /control-0 is the leader of term 1/ }).waitFor()
+    t.equal(await page.getByRole('button', { name: /, leader, term 1: show details$/ }).count(), 1)
+    t.equal(await page.getByRole('button', { name: /time out now$|drop it$/i }).count(), 0, 'nothing can be done to a trace')
+    await page.getByText(/To drop a message or make a member time out, use kabuki playground/).waitFor()
+    await page.getByRole('heading', { name: /is elected in term 1/ }).waitFor()
+  })
+  t.strictSame(faults, [])
+})

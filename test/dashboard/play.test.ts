@@ -1,0 +1,98 @@
+// Play: one time for the whole page. Frames are the test's own: each lets a tenth of a second pass.
+
+import t from 'tap'
+import { Play } from '../../lib/dashboard/web/play.js'
+
+const second = 1_000_000
+const frames = new Map()
+let frameLast = 0
+let nowMs = performance.now()
+Object.assign(globalThis, {
+  requestAnimationFrame: frame => frames.set(++frameLast, frame) && frameLast,
+  cancelAnimationFrame: id => frames.delete(id)
+})
+
+function pass(count = 1) {
+  for (; count > 0; count--) {
+    nowMs += 10_000 // More than a frame lets pass.
+    const due = [...frames.values()]
+    frames.clear()
+    for (const frame of due) frame(nowMs)
+  }
+}
+
+const deed = atUs => ({ what: 'deed', atUs, deed: 'kill', text: `deed at ${atUs}`, targets: [], isHarm: true })
+
+function open(source) {
+  const done = []
+  const pace = { setSpeed: speed => done.push(speed), goOnFrom: us => done.push(`from ${us}`) }
+  const own = { kind: 'file', title: '', ...source, ...(source.kind === 'playground' ? { pace } : {}) }
+  const listeners = []
+  const play = new Play({
+    ...own,
+    start: listener => void listeners.push(listener),
+    perform: async ({ targets }) => `${done.push(targets[0])} done`
+  })
+  play.start()
+  const [listener] = listeners
+  listener.records([deed(second), deed(2 * second)])
+  pass()
+  return { play, listener, done }
+}
+
+t.test('a file stands at its end; at a pace it plays from its beginning to its end', async t => {
+  const { play, listener } = open({})
+  listener.ended('')
+  pass()
+  t.strictSame([play.momentUs.value, play.speed.value], [2 * second, 0])
+  play.setSpeed(10)
+  t.equal(play.momentUs.value, 0)
+  pass()
+  t.equal(play.momentUs.value, second)
+  pass()
+  t.strictSame([play.momentUs.value, play.heldUs.value, play.speed.value], [2 * second, undefined, 0])
+})
+
+t.test('a cluster that runs goes on while one looks back, or more slowly', async t => {
+  const { play, listener } = open({ kind: 'live' })
+  play.setSpeed(10)
+  t.equal(play.speed.value, 1, 'nobody is ahead of it')
+  play.setSpeed(0.25)
+  pass(3)
+  t.equal(play.momentUs.value, 2 * second, 'nothing more has happened yet')
+  listener.records([deed(9 * second)])
+  pass(2)
+  t.equal(play.momentUs.value, 2 * second + 50_000)
+  play.step(-1)
+  t.strictSame([play.momentUs.value, play.speed.value], [2 * second, 0])
+  play.follow()
+  t.strictSame([play.momentUs.value, play.speed.value], [9 * second, 1])
+})
+
+t.test('a cluster whose time is ours waits while one looks back; what one does then happens there', async t => {
+  const { play, listener, done } = open({ kind: 'playground' })
+  play.setSpeed(0.05)
+  play.lookAt(second)
+  t.strictSame(done.splice(0), [0.05, 0])
+  await play.perform({ action: 'kill', targets: ['a'] })
+  t.strictSame(done.splice(0), [0.05, `from ${second}`, 'a'])
+  listener.rewound(second)
+  pass()
+  t.strictSame([play.momentUs.value, play.heldUs.value, play.speed.value], [second, undefined, 0.05])
+  t.strictSame(
+    play.story.sentences().map(({ text }) => text),
+    [`Deed at ${second}`]
+  )
+  t.match(play.notice.value, { text: /done/, isBad: false })
+})
+
+t.test('all of what took a while is shown, and little of time in slow motion', async t => {
+  const { play } = open({ kind: 'playground' })
+  play.setSpeed(0.001)
+  t.equal(play.spanUs.value, 8000)
+  play.lookAt(second, second - 40_000)
+  t.equal(play.spanUs.value, 50_000)
+  play.spanUs.value = 123_456
+  play.setSpeed(1)
+  t.equal(play.spanUs.value, 123_456, 'who chose how much has it')
+})

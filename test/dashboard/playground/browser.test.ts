@@ -1,0 +1,314 @@
+// The playground in a real browser: it plays what Node plays, a person breaks it, and a link brings back the same picture.
+
+import { readFileSync } from 'node:fs'
+import type { AddressInfo, Socket } from 'node:net'
+import type { BrowserContextOptions, Page } from 'playwright-core'
+import t, { type Test } from 'tap'
+import { pageFolder, serveFolder } from '../../../bin/commands/playground/page-folder.js'
+import { systemPage } from '../../../bin/commands/playground/system-page.js'
+import { readGiven } from '../../../lib/chaos/experiment/index.js'
+import { Conductor, type Piece, playgroundsOf } from '../../../lib/dashboard/playground/index.js'
+import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
+import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
+import { runInSimulator } from '../../../lib/simulation/node/experiment-host.js'
+import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
+import { isLong, unlessLong } from '../../long.js'
+import { openChromium, unlessChromium } from '../browser.js'
+import { playBuilt } from './built-world.js'
+import { cast, web } from './cast.js'
+import { exampleFile, failingRun } from './examples.js'
+
+const timeout = 120_000
+const idleMs = 3_500 // By then the page has asked for what it loads unasked: `later.tsx`.
+
+const textOf = (name: string): string => {
+  const content = pageFolder().get(name)
+  if (content === undefined) throw new Error(`${name} is missing`)
+  return 'text' in content ? content.text : readFileSync(content.file, 'utf8')
+}
+
+t.test('the document names each part that its script needs, so that they come side by side', async t => {
+  const parts = textOf('page.js').match(/(?<=(?:from|import)"\.\/)part-\w+\.js/g) ?? []
+  t.ok(parts.length > 0)
+  for (const name of parts) t.match(textOf('index.html'), name)
+})
+
+/** All that the sources tell until the moment of the piece is there. */
+function playSources(piece: Piece): readonly TraceRecord[] {
+  const told: TraceRecord[] = []
+  let isThere = false
+  const audience = {
+    ...{ paced() {}, told() {}, answered() {} },
+    batch: (records: readonly TraceRecord[]) => void told.push(...records),
+    did: () => {
+      isThere = true
+    }
+  }
+  const conductor = new Conductor(playgroundsOf(cast), piece, audience)
+  while (!isThere) {
+    conductor.advance(0, () => false)
+    conductor.taken()
+  }
+  return told
+}
+
+t.test('what is built for browsers tells the same as its sources', async t => {
+  const piece = { seed: 7, deeds: [{ atUs: 1_000_000, deed: { action: 'apply', text: web } }], at: { atUs: 1_500_000 } } as const
+  const told = playSources(piece)
+  const built = await playBuilt(piece, piece.at.atUs)
+  t.ok(built.length > 1_000, 'a cluster played')
+  // One by one: where they differ first is what one wants to know.
+  const different = told.findIndex((record, at) => JSON.stringify(record) !== JSON.stringify(built[at]))
+  t.equal(different, -1, `${JSON.stringify(told[different])} became ${JSON.stringify(built[different])}`)
+  t.equal(built.length, told.length)
+})
+
+t.test('the cluster goes on from the recorded opening, with nothing missing and nothing twice', async t => {
+  const told = playSources({ seed: 7, deeds: [], at: { atUs: 60_000 } })
+  const built = await playBuilt({ seed: 7, deeds: [] }, 60_000, 30)
+  t.ok(told.length > 50, 'it is beyond the election')
+  t.equal(JSON.stringify(built.slice(0, told.length)), JSON.stringify(told))
+})
+
+const phone = { viewport: { width: 390, height: 740 }, hasTouch: true, reducedMotion: 'reduce' } as const
+
+/** In the page: each frame lets as much time pass as the page allows, so a minute of the tour takes seconds. */
+function hurry(): void {
+  const request = requestAnimationFrame
+  let aheadMs = 0
+  globalThis.requestAnimationFrame = frame =>
+    request(nowMs => {
+      aheadMs += 100
+      frame(nowMs + aheadMs)
+    })
+}
+
+/** What the store's members say of themselves, as the ring names them. */
+const membersOn = (page: Page): Promise<string[]> =>
+  page.locator('.seat button').evaluateAll(all => all.map(({ ariaLabel }) => String(ariaLabel).replace(/:.*/, '')))
+
+t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
+  const folder = pageFolder()
+  const server = await serveFolder(folder, 0)
+  const browser = await openChromium()
+  t.teardown(async () => {
+    await browser.close()
+    server.close()
+  })
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
+  const open = async (t: Test, link: string, at = address, options: BrowserContextOptions = {}) => {
+    // A context of its own: it remembers nothing of others. What is left open plays on.
+    const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options })
+    t.teardown(() => context.close())
+    await context.addInitScript(hurry)
+    const page = await context.newPage()
+    const faults: string[] = []
+    page.on('pageerror', error => faults.push(error.message))
+    page.on('console', message => message.type() === 'error' && faults.push(message.text()))
+    page.setDefaultTimeout(timeout)
+    const loaded: string[] = []
+    context.on('request', request => loaded.push(request.url()))
+    await page.goto(at + link)
+    return { page, faults, loaded }
+  }
+
+  await t.test('it begins by itself, and loads under 350 kB before the first click, which brings the cluster', async t => {
+    const fetched: string[] = []
+    const sockets = new Set<Socket>()
+    server.on('request', ({ url = '', socket }) => {
+      fetched.push(url)
+      sockets.add(socket)
+    })
+    const { page, faults } = await open(t, '')
+    const offer = (name: string) => page.getByRole('region', { name: 'Tour' }).getByRole('button', { name })
+    await Promise.all([offer('Cut its power').waitFor(), page.waitForTimeout(idleMs)])
+    await page.waitForLoadState('networkidle')
+    const bytes = [...sockets].reduce((sum, { bytesWritten }) => sum + bytesWritten, 0) // With headers, and what workers fetch.
+    t.ok(bytes < 350_000, `${Math.round(bytes / 1000)} kB in ${fetched.length} requests`)
+    t.notOk(fetched.includes('/schemas.json'), 'the cluster is not among them')
+    await offer('Cut its power').click()
+    await page.waitForFunction(() => location.hash.includes('deeds='))
+    t.ok(fetched.includes('/schemas.json'))
+    t.strictSame(faults, [])
+  })
+
+  // A whole cluster takes half a minute: npm run test:long.
+  for (const workload of ['kv', ...(isLong ? ['kubernetes'] : [])])
+    await t.test(`seed 7 of ${workload} has the hash that it has in Node`, async t => {
+      const { page, faults } = await open(t, `#sim=${workload}:7`)
+      await page.waitForFunction(() => document.documentElement.dataset.traceHash)
+      const { traceHash } = (workload === 'kv' ? runStore : runCluster)(7, { workload, options: {} })
+      t.equal(await page.evaluate(() => document.documentElement.dataset.traceHash), traceHash)
+      t.strictSame(faults, [])
+    })
+
+  await t.test('the tour leads to an election and a split vote, and the link shows the same to somebody else', async t => {
+    const { page, faults } = await open(t, '')
+    const offer = (name: string) => page.getByRole('region', { name: 'Tour' }).getByRole('button', { name })
+    await offer('Cut its power').click()
+    await offer('Go back and try').waitFor()
+    t.match((await membersOn(page)).join('; '), /^control-0, down, term 1; (?=.*leader, term 2).*follower, term 2/)
+    await offer('Go back and try').press('Enter')
+    await offer('Expire both timers').click()
+    await offer('Continue').waitFor()
+    t.strictSame(await membersOn(page), ['control-0, down, term 1', 'control-1, candidate, term 2', 'control-2, candidate, term 2'])
+    await offer('Continue').click()
+    await offer('Restart control-0').waitFor()
+    t.match((await membersOn(page)).join('; '), /leader, term 3/, 'nobody ever leads term 2')
+    await page.waitForFunction(() => /deeds=[\d.]+:kill:control-0:power:down,[\d.]+:timeout:.+&at=.+&span=/.test(location.hash))
+    // The address follows once a second.
+    await page.waitForTimeout(1_500)
+    const time = (of: typeof page) => of.locator('output').first().textContent()
+    const stage = (of: typeof page) => of.getByRole('navigation', { name: 'Machines' }).textContent()
+    const story = (of: typeof page) => of.locator('.story li:not(.later)').allTextContents()
+    const [staged, told, { hash }] = [await stage(page), await story(page), new URL(page.url())]
+
+    const other = await open(t, hash)
+    await other.page.waitForFunction(
+      text => document.querySelector('output')?.textContent === text,
+      await page.locator('output').first().textContent()
+    )
+    await other.page.waitForTimeout(500)
+    t.equal(await time(other.page), await time(page))
+    t.equal(await stage(other.page), staged)
+    t.strictSame(await story(other.page), told)
+    t.strictSame(await membersOn(other.page), await membersOn(page))
+    t.equal(new URL(other.page.url()).hash, hash)
+    t.strictSame([...faults, ...other.faults], [])
+  })
+
+  await t.test('on a phone the tour stands below the ring; who skips it is not asked again', async t => {
+    const { page, faults } = await open(t, '', address, phone)
+    await page.getByRole('button', { name: 'Cut its power' }).waitFor()
+    const [ring, tour] = [await page.locator('.ring').boundingBox(), await page.locator('.tour').boundingBox()]
+    t.ok(ring.y + ring.height <= tour.y && tour.y + tour.height <= phone.viewport.height)
+    await page.getByRole('button', { name: 'Skip' }).tap()
+    await page.getByRole('button', { name: 'Step forward' }).waitFor()
+    await page.goto(address)
+    await page.getByRole('tab', { name: 'Raft' }).tap()
+    await page.getByRole('button', { name: 'Take the tour' }).tap()
+    await page.getByRole('region', { name: 'Tour' }).waitFor()
+    t.strictSame(faults, [])
+  })
+
+  await t.test('on a phone without motion: a member is timed out, and a dropped vote leaves the candidate without a majority', async t => {
+    const { page, faults } = await open(t, '#seed=7&deeds=450:kill:control-0:power:down&at=550&view=raft', address, phone)
+    const button = (name: string | RegExp) => page.getByRole('button', { name })
+    const sentence = page.getByRole('region', { name: 'Steps' }).locator('[aria-live]')
+    const step = async (key: string): Promise<string> => {
+      const before = await sentence.textContent()
+      await page.keyboard.press(key)
+      await page.waitForFunction(text => document.querySelector('.raft-steps [aria-live]')?.textContent !== text, before)
+      return String(await sentence.textContent())
+    }
+    await page.waitForFunction(() => location.hash.includes('span=')) // Its moment is there.
+    await button(/^control-1, follower, term 1: time out now/).tap()
+    await button(/^control-1, timed out/).waitFor()
+    await button('Play').focus()
+    const vote = button(/“yes, you have my vote”: drop it/)
+    for (let steps = 0; steps < 40 && (await vote.count()) === 0; steps++) await step('ArrowRight')
+    const said = await sentence.textContent()
+    t.not(await step('ArrowLeft'), said)
+    t.equal(await step('ArrowRight'), said, 'a step back and one on lead to the same')
+    await vote.tap()
+    await button(/“yes, you have my vote”, lost/).waitFor()
+    t.match(await step('ArrowRight'), /control-1's timer expires again/)
+    t.strictSame(await membersOn(page), ['control-0, down, term 1', 'control-1, timed out, term 2', 'control-2, follower, term 2'])
+    await button('Play').tap()
+    await button(/, leader, term [3-9]/).waitFor()
+    t.strictSame(faults, [])
+  })
+
+  await t.test('a fault of the catalogue is injected with its options, and stands in the link', async t => {
+    const { page, faults } = await open(t, '#seed=7&at=100')
+    await page
+      .getByRole('navigation', { name: 'Machines' })
+      .getByRole('button', { name: /^worker-1/ })
+      .first()
+      .click()
+    await page.getByText('More faults').click()
+    await page.getByLabel('Fault type').selectOption('lose')
+    await page.locator('.more-faults [name=for]').fill('10s')
+    await page.getByRole('button', { name: 'Inject' }).click()
+    await page.waitForFunction(() => location.hash.includes('deeds=100:lose:worker-1:share=10%25:for=10s'))
+    t.strictSame(faults, [])
+  })
+
+  const onlyLong = { skip: unlessLong, timeout: 2 * timeout }
+
+  await t.test('a workload is scaled and restarted, a fault is listed and ended, and the link does it again', onlyLong, async t => {
+    const { page, faults } = await open(t, '#seed=7&at=2000&view=objects')
+    const press = (name: string | RegExp) => page.getByRole('button', { name, exact: true }).click()
+    await press('Start with an example…')
+    await press('Apply')
+    await press('real')
+    await page.getByRole('treeitem').filter({ hasText: 'Deployment web' }).click()
+    await page.keyboard.press('Escape')
+    await page.getByRole('spinbutton', { name: 'Replicas' }).fill('2')
+    await press('Scale')
+    await press('Restart')
+    await page.getByText('scaled to zero').waitFor()
+    await page.getByRole('tab', { name: 'Faults' }).click()
+    await page.getByLabel('Fault type').selectOption('terminate')
+    await page.locator('[name=word]').fill('worker-1')
+    await press('Inject')
+    await page.locator('.notice .bad').waitFor() // No cloud runs these nodes.
+    await page.getByLabel('Fault type').selectOption('pause')
+    await page.locator('[name=word]').fill('worker-1')
+    await press('Inject')
+    await press(/^End pause-/)
+    await page.getByText('No faults or rules are active.').waitFor()
+    await page.waitForFunction(() => /:scale:deployments\/default\/web:2,.+:restart:.+:pause:worker-1,.+:heal:pause-\d/.test(location.hash))
+    await press('pause')
+    const other = await open(t, new URL(page.url()).hash.replace('view=faults', 'view=objects'))
+    await other.page.getByText('scaled to zero').waitFor()
+    await other.page.getByRole('treeitem').filter({ hasText: 'Deployment web' }).getByText('2 ready').waitFor()
+    t.strictSame([...faults, ...other.faults], [])
+  })
+
+  await t.test('an experiment has the verdict and the hash that it has in Node', onlyLong, async t => {
+    const { page, faults } = await open(t, '#seed=7&at=100&view=experiments')
+    const file = 'paused-leader.yaml'
+    await page.getByLabel('Experiment', { exact: true }).selectOption(file)
+    t.ok(await page.getByRole('button', { name: 'Run in this cluster' }).isDisabled())
+    await page.getByRole('button', { name: 'Run in the simulator' }).click()
+    await page.getByText(/^Passed after/).waitFor()
+    const { hash } = await runInSimulator(readGiven({ file, text: readFileSync(`examples/chaos/${file}`, 'utf8') }), { seed: 1 })
+    await page.getByText(`trace ${hash}`).waitFor()
+    await page.getByRole('button', { name: 'Open this run' }).click()
+    await page.getByText('Back button to leave').waitFor()
+    await page.goBack()
+    await page.getByText('A cluster in this tab').waitFor()
+    t.strictSame(faults, [])
+  })
+
+  await t.test('a user’s system opens at the moment of its failure, and goes on otherwise from before it', async t => {
+    const file = exampleFile('lock')
+    const { failure, link } = await failingRun(file)
+    const own = await serveFolder(await systemPage(file, link), 0)
+    t.teardown(() => void own.close())
+    const { page, faults, loaded } = await open(t, link, `http://127.0.0.1:${(own.address() as AddressInfo).port}/`)
+    const verdict = page.getByRole('alert').getByText(failure.guarantee)
+    await verdict.waitFor()
+    t.equal(await page.locator('.verdict pre').textContent(), failure.excerpt)
+    t.equal(await page.getByLabel('Displayed time').first().textContent(), `${(failure.atUs / 1e6).toFixed(3)} s`)
+    t.strictSame(await page.getByRole('tab').allTextContents(), ['Messages'])
+    const stage = page.getByRole('navigation', { name: 'Machines' })
+    t.match(await stage.textContent(), /counter value \d+, writes \d+/)
+
+    await page.getByRole('region', { name: 'What happened' }).getByRole('button').nth(1).click()
+    await verdict.waitFor({ state: 'detached' })
+    await stage.getByRole('button', { name: 'storage', exact: true }).click()
+    await page.getByRole('button', { name: 'Cut the power' }).click()
+    await stage.getByRole('button', { name: 'storage, down' }).waitFor()
+    await page.waitForFunction(() => location.hash.includes(':kill:storage:power'))
+    t.notMatch(loaded.join(' '), /world\.js|schemas/)
+    t.strictSame(faults, [])
+  })
+
+  await t.test('a link that cannot be opened says so', async t => {
+    const { page } = await open(t, '#seed=7&colour=red')
+    await page.getByText(/needs a newer version of kabuki/).waitFor()
+    t.pass()
+  })
+})

@@ -1,0 +1,45 @@
+// Built world: the script in which a cluster plays in browsers, run in a thread here, with what a browser's worker would give it.
+
+import { Worker } from 'node:worker_threads'
+import type { Piece } from '../../../lib/dashboard/playground/index.js'
+import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
+
+interface FromWorld {
+  readonly type: string
+  readonly records?: readonly TraceRecord[]
+  readonly nowUs?: number
+  readonly reason?: string
+}
+
+/** The schemas are held back until the test lets them come, as by a slow network. */
+const scope = `
+  const { parentPort, workerData } = require('node:worker_threads')
+  const allowed = new Promise(resolve => parentPort.on('message', data => (data === 'arrive' ? resolve() : undefined)))
+  globalThis.self = globalThis
+  globalThis.postMessage = message => parentPort.postMessage(message)
+  globalThis.fetch = url => allowed.then(() => ({ ok: true, arrayBuffer: async () => require('node:fs').readFileSync(url) }))
+  import(workerData).then(() => {
+    parentPort.on('message', data => data === 'arrive' || onmessage({ data }))
+    parentPort.postMessage({ type: 'loaded' })
+  })`
+
+/** All that it tells until `untilUs`. The cluster's code is there after `lateBatches` batches; from then on time goes at its real pace. */
+export async function playBuilt(piece: Piece, untilUs: number, lateBatches = 0): Promise<readonly TraceRecord[]> {
+  const worker = new Worker(scope, { eval: true, workerData: new URL('../../../resources/page/world.js', import.meta.url).href })
+  const told: TraceRecord[] = []
+  let batches = 0
+  const played = new Promise<readonly TraceRecord[]>((resolve, reject) => {
+    worker.on('error', reject).on('message', ({ type, records = [], nowUs = 0, reason }: FromWorld) => {
+      told.push(...records)
+      if (type === 'failed') return reject(new Error(reason))
+      if (nowUs >= untilUs) return resolve([...told])
+      if (type !== 'loaded' && type !== 'batch') return
+      worker.postMessage(type === 'batch' ? { type: 'taken' } : { type: 'play', piece })
+      if (batches++ !== lateBatches) return
+      if (piece.at === undefined) worker.postMessage({ type: 'setSpeed', speed: 1 })
+      worker.postMessage({ type: 'load' })
+      worker.postMessage('arrive')
+    })
+  })
+  return played.finally(() => worker.terminate())
+}

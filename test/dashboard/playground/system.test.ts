@@ -1,0 +1,40 @@
+// A user's system in the playground: a link of `kabuki sim` is that run, and the page's views tell of it in its own words.
+
+import t from 'tap'
+import { supervisorOf } from '../../../actors/supervisor.js'
+import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
+import { type PlaygroundLink, readLink, SystemPlayground } from '../../../lib/dashboard/playground/index.js'
+import { Story, stageAt, verdictAt } from '../../../lib/dashboard/views/index.js'
+import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
+import { exampleFile, failingRun } from './examples.js'
+
+for (const name of ['lock', 'failover'])
+  t.test(`the link of ${name} has the same failure at its moment, and none before`, async t => {
+    const { system, failure, link } = await failingRun(exampleFile(name))
+    const { seed, deeds: script } = readLink(link) as PlaygroundLink
+    const chronicle = new Chronicle()
+    const playground = new SystemPlayground({ system, supervisorOf, seed, script, record: record => chronicle.add([record]) })
+    const verdictBy = (atUs: number): unknown => playground.reach({ atUs }, atUs) && verdictAt(chronicle, atUs)
+    t.equal(verdictBy(failure.atUs - 1), undefined)
+    t.strictSame(verdictBy(failure.atUs), { what: 'verdict', ...failure })
+    t.match(playground.perform({ action: 'apply', text: 'kind: Pod' }).value, { ok: false, text: /needs Kubernetes/ })
+  })
+
+t.test('actors that are named like ours are still the user’s', async t => {
+  const own = { what: 'actor', address: 'client/store', actor: 'own:client/store', thread: '', state: 'running', reason: '' } as const
+  const records: TraceRecord[] = [
+    { ...own, atUs: 1, facts: { role: 'leader', count: 1 } },
+    { ...own, atUs: 2, facts: { role: 'leader', count: 2 } },
+    { what: 'note', atUs: 3, address: own.address, event: 'log', fields: { text: 'is tired' } },
+    { ...own, atUs: 4, facts: {}, state: 'down', reason: 'killed' }
+  ]
+  const chronicle = new Chronicle()
+  const story = new Story(chronicle)
+  chronicle.add(records)
+  story.add(records)
+  t.hasStrict(stageAt(chronicle, 3).control, [{ name: 'client', parts: [{ name: 'store', facts: 'role leader, count 2' }] }])
+  t.strictSame(
+    story.sentences().map(({ text }) => text),
+    ["client's store reports role leader, count 1", "client's store: is tired", "client's store dies: killed"]
+  )
+})

@@ -1,0 +1,77 @@
+// What logs and terminals show: the containers of a pod, the lines of a log, and how a shell ended.
+
+import t from 'tap'
+import { containersOf, LogLines, logLinesMax, refusalIn, shellEndIn } from '../../../lib/dashboard/views/index.js'
+import { logLengthMax, logLineLengthMax } from '../../../lib/dashboard/views/objects/log-lines.js'
+import { conclusionOf } from '../../../lib/io/http/index.js'
+
+t.test('the containers of a pod, the default one first', async t => {
+  const crashing = { name: 'app', restartCount: 2, state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated: {} } }
+  const containers = containersOf({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'p', uid: 'u', annotations: { 'kubectl.kubernetes.io/default-container': 'app' } },
+    spec: { initContainers: [{ name: 'setup' }], containers: [{ name: 'proxy' }, { name: 'app' }], ephemeralContainers: [{ name: 'd' }] },
+    status: {
+      containerStatuses: [crashing, { name: 'proxy', state: { running: {} } }],
+      initContainerStatuses: [{ name: 'setup', state: { terminated: { exitCode: 0, reason: 'Completed' } } }]
+    }
+  })
+  t.strictSame(
+    containers.map(({ title, state, run, isRunning, hasPrevious }) => [title, state, run, isRunning, hasPrevious]),
+    [
+      ['app', 'waiting (CrashLoopBackOff)', 'u/2', false, true],
+      ['proxy', 'running', 'u/0', true, false],
+      ['setup (init)', 'exited with code 0 (Completed)', 'u/0', false, false],
+      ['d (debug)', 'waiting', 'u/0', false, false]
+    ]
+  )
+})
+
+/** Each answer is the run that the pod's status names, and its pieces. */
+function linesOf(...answers: readonly (readonly [run: string, ...pieces: string[]])[]): string[] {
+  const log = new LogLines()
+  for (const [run, ...pieces] of answers) {
+    log.begin(run)
+    for (const piece of pieces) log.take(piece)
+    log.end()
+  }
+  return log.lines.map(({ text }) => text)
+}
+
+t.test('the lines of a log', async t => {
+  const again = 'The container restarted.'
+  t.strictSame(linesOf(['a', '1 o', 'ne\r\n2 \n3 \u001b[1;31mlast\u001b[0m']), ['one', '', 'last'], 'pieces, colours, no last newline')
+  t.strictSame(linesOf(['a', '1 x\n2 y\n'], ['a', '0 w\n1 x\n2 y\n2 y\n3 z\n']), ['x', 'y', 'y', 'z'], 'after an interruption')
+  t.strictSame(linesOf(['a', '5 x\n4 y\n']), ['x', 'y'], 'a clock that is set back')
+  t.strictSame(linesOf(['a', '5 x\n'], ['b', '1 x\n']), ['x', again, 'x'], 'also before a restart')
+  t.strictSame(linesOf(['a', '1 x\n'], ['b', '1 x\n'], ['c', '2 y\n']), ['x', again, 'y'], 'a status that was behind')
+  t.strictSame(linesOf(['a', '1 x\n'], ['a', '2 y\n'], ['b', '2 y\n3 z\n']), ['x', again, 'y', 'z'], 'and does not know of the restart')
+  const log = new LogLines()
+  for (const text of ['1 x\n2 unfinish', '9 y\n']) {
+    log.begin('a')
+    log.take(text)
+  }
+  t.strictSame(
+    log.lines.map(({ text }) => text),
+    ['x', 'Some lines are missing.', 'y'],
+    'after a long interruption'
+  )
+})
+
+t.test('a log is bounded', async t => {
+  const many = linesOf(['a', Array.from({ length: 3 * logLinesMax }, (_, n) => `1 ${n}\n`).join('')])
+  t.strictSame([many.length, many.at(-1)], [logLinesMax, String(3 * logLinesMax - 1)])
+  const long = 'x'.repeat(logLineLengthMax)
+  t.strictSame(linesOf(['a', '1 ', ...Array<string>(9).fill(long), '\n2 next\n']), [`${long}… (truncated)`, 'next'])
+  t.equal(linesOf(['a', `1 ${long}\n`.repeat(100)]).join('').length, logLengthMax)
+})
+
+t.test('how a shell ended', async t => {
+  const said = (end: number | string) => shellEndIn(JSON.stringify(conclusionOf(end).status), { namespace: 'n', pod: 'p', container: 'c' })
+  t.equal(said(0), 'The shell exited with code 0.')
+  t.equal(said(137), 'The shell exited with code 137.')
+  t.match(said('exec: "sh": executable file not found in $PATH'), /^This container has no shell.*kubectl debug -it -n n p --target=c/)
+  t.match(said('too many commands'), /^Cannot open a shell: .*too many commands$/)
+  t.strictSame(['{"kind":"Status","message":"not found"}', 'a sentence\n'].map(refusalIn), ['not found', 'a sentence'])
+})

@@ -1,0 +1,143 @@
+// Diagram: which messages are wanted, what is drawn of them, how actors were, and where the times stand.
+
+import t from 'tap'
+import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
+import {
+  arrowsOf,
+  gapsIn,
+  momentText,
+  phasesOf,
+  placesOf,
+  strokesOf,
+  struckIn,
+  talkIn,
+  ticksIn,
+  tickText,
+  topicOf,
+  topics,
+  wisher
+} from '../../../lib/dashboard/views/index.js'
+import { message, raft, store } from './talk.js'
+
+const all = new Set(topics)
+const alone = key => ({ key, machine: key.split('/')[0], actors: [key] })
+
+t.test('a message is of one topic', async t => {
+  const cases = [
+    [raft('a/store', 'b/store', 'preVote term 2 lastIndex 0 lastTerm 0'), 'vote'],
+    [raft('a/store', 'b/store', 'heartbeat term 1 commit 3 round 1'), 'log'],
+    [raft('a/store', 'b/store', ''), 'log'],
+    [message('a/x', 'b/y'), 'request'],
+    [message('a/x', 'b/y', { type: 'write' }), 'request'],
+    [message('a/x', 'a/x:http', { type: 'write' }), 'watch'],
+    [message('a/x', 'b/y', { type: 'raft', text: 'vote true' }), 'request'],
+    [message('a/x', 'b/y', { kind: 'answer', type: '' }), 'request'],
+    [message('a/x', 'b/y', { kind: 'items', type: '' }), 'watch'],
+    [message('a/x', 'b/y', { kind: 'down', type: '' }), 'loss']
+  ]
+  for (const [one, topic] of cases) t.equal(topicOf(one), topic, `${one.kind} ${one.text}`)
+})
+
+t.test('what is wanted: topic, words and who takes part; never what somebody says to itself', async t => {
+  const get = message('worker-1/kubelet', 'control-0/apiserver', { text: 'GET /api/v1/nodes' })
+  const cases = [
+    [{}, true],
+    [{ topics: new Set(['vote']) }, false],
+    [{ text: 'GET nodes' }, true],
+    [{ text: 'KUBELET get' }, true],
+    [{ text: 'get pods' }, false],
+    [{ party: 'worker-1' }, true],
+    [{ party: 'worker-10' }, false],
+    [{ party: 'control-0/apiserver' }, true],
+    [{ party: 'control-0/store' }, false]
+  ]
+  for (const [wish, isWanted] of cases) t.equal(wisher({ topics: all, text: '', ...wish })(get), isWanted, JSON.stringify(wish))
+  t.equal(wisher({ topics: all, text: '' })(message('a/store', 'a/store:disk')), false)
+})
+
+t.test('who takes part: who speaks or hears, and the few that die', async t => {
+  const gone = message('a/x', 'c/z', { kind: 'down', type: '' })
+  const parties = messages => [...talkIn(messages, 0, messages.length, () => true).keys()]
+  t.strictSame(parties([message('a/x', 'b/y:disk'), gone]), ['a/x', 'b/y'])
+  t.strictSame(parties([gone]), ['a/x', 'c/z'])
+  const chronicle = new Chronicle()
+  chronicle.add([
+    store('a/store', 100, {}, 'down'),
+    store('a/store', 200),
+    ...[...'bcde'].map(name => store(`${name}/store`, 500, {}, 'down'))
+  ])
+  t.strictSame(struckIn(chronicle, { fromUs: 50, toUs: 300 }), ['a/store'])
+  t.strictSame(struckIn(chronicle, { fromUs: 150, toUs: 300 }), [])
+  t.strictSame(struckIn(chronicle, { fromUs: 400, toUs: 600 }), [], 'too many')
+})
+
+t.test('arrows go from line to line; who has none of its own belongs to its machine, or to the others', async t => {
+  const lanes = [alone('a/one'), { key: 'b', machine: 'b', actors: ['b/x', 'b/y'] }, { key: 'others', machine: 'others', actors: [] }]
+  const messages = [message('a/one', 'b/z'), message('b/x', 'b/y'), message('c/far', 'a/one'), message('c/far', 'd/far')]
+  t.hasStrict(arrowsOf(messages, placesOf(lanes)), [
+    { from: 0, to: 1, topic: 'request' },
+    { from: 2, to: 0 }
+  ])
+})
+
+t.test('too many to be arrows: one stroke for each column, pair of lines and topic, with their number', async t => {
+  const places = placesOf([alone('a/one'), alone('b/two')])
+  const messages = [0, 10, 20, 1000, 1010].flatMap(sentUs => [message('a/one', 'b/two', { sentUs }), message('b/two', 'a/one', { sentUs })])
+  const strokes = strokesOf(arrowsOf(messages, places), 0, 500)
+  t.hasStrict(strokes, [
+    { column: 0, from: 0, to: 1, count: 6 },
+    { column: 2, from: 0, to: 1, count: 4 }
+  ])
+})
+
+t.test('a line tells how its actor was, within what is seen', async t => {
+  const states = [
+    store('a/store', 100),
+    store('a/store', 200, { role: 'leader' }),
+    store('a/store', 250, { role: 'leader', logIndex: 9 }),
+    store('a/store', 300, {}, 'down')
+  ]
+  const look = (fromUs, toUs) => phasesOf(states, { fromUs, toUs }).map(phase => [phase.look, phase.fromUs, phase.toUs])
+  t.strictSame(look(0, 400), [
+    ['up', 100, 200],
+    ['leads', 200, 300],
+    ['down', 300, 400]
+  ])
+  t.strictSame(look(210, 260), [['leads', 210, 260]])
+  t.strictSame(look(0, 50), [], 'it was not there yet')
+})
+
+t.test('where messages are missing', async t => {
+  const gaps = [100, 300, 500].map(atUs => ({ what: 'gap', atUs, sinceUs: atUs - 50, messages: 9 }))
+  const ends = (fromUs, toUs) => gapsIn(gaps, { fromUs, toUs }).map(({ atUs }) => atUs)
+  t.strictSame(ends(0, 1000), [100, 300, 500])
+  t.strictSame(ends(260, 270), [300])
+  t.strictSame(ends(310, 440), [])
+})
+
+t.test('times are round, few enough, and told apart', async t => {
+  t.strictSame(ticksIn({ fromUs: 0, toUs: 10_000_000 }, 5), [0, 2_000_000, 4_000_000, 6_000_000, 8_000_000, 10_000_000])
+  for (const span of [1_000, 16_000, 470_000, 60_000_000]) {
+    const ticks = ticksIn({ fromUs: 12_345_678, toUs: 12_345_678 + span }, 7)
+    t.ok(ticks.length > 1 && ticks.length <= 8, `${ticks.length} in ${span}`)
+    t.equal(new Set(ticks.map(us => tickText(us, ticks))).size, ticks.length)
+  }
+  const late = [2_383_000_000, 2_383_500_000]
+  t.strictSame(
+    late.map(us => tickText(us, late)),
+    ['39:43.0', '39:43.5'],
+    'as the moment looked at is written'
+  )
+})
+
+t.test('times of day are round on the clock, and begin anew at midnight', async t => {
+  const originUs = Date.UTC(2026, 0, 1, 23, 59, 58, 300) * 1000
+  const ticks = ticksIn({ fromUs: 0, toUs: 3_000_000 }, 3, originUs)
+  t.strictSame(
+    ticks.map(us => tickText(us, ticks, originUs)),
+    ['23:59:59', '00:00:00', '00:00:01']
+  )
+  t.equal(tickText(1_700_000, [1_700_000], originUs), '00:00:00')
+  t.equal(momentText(6_123, 1, originUs), '23:59:58.306123')
+  t.equal(momentText(1_699_900, undefined, originUs), '00:00:00.000')
+})

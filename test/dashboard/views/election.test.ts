@@ -1,0 +1,79 @@
+// Elections: who said no, and why; who said nothing, and why; from messages made by hand.
+
+import t from 'tap'
+import { campaignsIn } from '../../../lib/dashboard/views/index.js'
+import { chronicleOf, raft, store } from './talk.js'
+
+const [a, b, c] = ['c0/store', 'c1/store', 'c2/store']
+const second = 1_000_000
+
+/** It asks two others; they answer with those texts, if at all. */
+function asked(type, term, answers, more = {}) {
+  const sentUs = more.sentUs ?? second
+  const questions = [b, c].map(to => raft(a, to, `${type} term ${term} lastIndex 9 lastTerm 1`, { sentUs, ...more }))
+  const replies = [b, c].flatMap((from, at) =>
+    answers[at] === undefined ? [] : [raft(from, a, `${type}Response ${answers[at]}`, { sentUs: sentUs + 400 })]
+  )
+  return [...questions, ...replies]
+}
+const ballotsOf = (records, kind = 'vote') =>
+  campaignsIn(chronicleOf(records), 0, 9 * second)
+    .at(-1)
+    .rounds.find(round => round.kind === kind)
+    .ballots.map(({ verdict, why }) => `${verdict}${why === '' ? '' : `: ${why}`}`)
+
+const stores = (bFacts = {}, cFacts = {}) => [store(a, 0), store(b, 0, bFacts), store(c, 0, cFacts)]
+
+t.test('every no has its reason', async t => {
+  const cases = [
+    [
+      'it is in a later term',
+      [...stores(), ...asked('vote', 2, ['term 5 granted false', 'term 2 granted true'])],
+      ['no: it is already in term 5', 'yes']
+    ],
+    [
+      'it follows a leader',
+      [...stores({ leader: c }), ...asked('vote', 2, ['term 2 granted false'])],
+      ['no: it follows c2/store', 'silent']
+    ],
+    [
+      'its log is longer',
+      [...stores({ logIndex: 12 }), ...asked('vote', 2, ['term 2 granted false', 'term 2 granted false'])],
+      ['no: its log is longer and ends at entry 12', 'no: its log is newer']
+    ],
+    [
+      'it is a candidate itself',
+      [
+        ...stores(),
+        raft(b, c, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second - 10 }),
+        ...asked('vote', 2, ['term 2 granted false'])
+      ],
+      ['no: it is a candidate itself', 'silent']
+    ]
+  ]
+  for (const [name, records, ballots] of cases) t.strictSame(ballotsOf(records), ballots, name)
+})
+
+t.test('and every silence', async t => {
+  const down = store(b, 10, {}, 'down')
+  t.strictSame(ballotsOf([...stores(), down, ...asked('vote', 2, [])]), ['silent: it is down', 'silent'])
+  t.strictSame(ballotsOf([...stores({ leader: c }), ...asked('vote', 2, [])]), ['silent: it still follows c2/store', 'silent'])
+  t.strictSame(ballotsOf([...stores(), ...asked('vote', 2, [], { isLost: true })]), [
+    'silent: the request was lost',
+    'silent: the request was lost'
+  ])
+})
+
+t.test('a vote belongs to the pre-vote before it; the same pre-vote again is one more try', async t => {
+  const again = [1, 2, 3].flatMap(at => asked('preVote', 2, [], { sentUs: at * 100_000 }))
+  const won = [
+    ...asked('preVote', 2, ['term 2 granted true'], { sentUs: 400_000 }),
+    ...asked('vote', 2, ['term 2 granted true'], { sentUs: 401_000 })
+  ]
+  const leads = store(a, 402_000, { role: 'leader', term: 2 })
+  t.hasStrict(campaignsIn(chronicleOf(stores(), again, won, leads), 0, second), [
+    { candidate: a, term: 2, triesBefore: 3, outcome: 'elected', untilUs: 402_000, rounds: [{ kind: 'preVote' }, { kind: 'vote' }] }
+  ])
+  t.hasStrict(campaignsIn(chronicleOf(stores(), again), 0, 9 * second), [{ triesBefore: 2, outcome: 'failed' }])
+  t.strictSame(campaignsIn(chronicleOf(stores()), 0, second), [])
+})

@@ -1,0 +1,119 @@
+// Following: from one message to everything it came of and everything that came of it, in a whole cluster that plays.
+
+import t from 'tap'
+import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
+import { Playground } from '../../../lib/dashboard/playground/index.js'
+import { campaignsIn, chainOf, makerOf, saying, stepsOf } from '../../../lib/dashboard/views/index.js'
+import { membersAt } from '../../../lib/dashboard/views/raft/members.js'
+import { cast, web } from '../playground/cast.js'
+
+const second = 1_000_000
+
+const leadersIn = chronicle =>
+  chronicle.events.filter(({ event }) => event === 'became leader').map(({ address, fields }) => ({ term: fields.term, leader: address }))
+
+function played(seed) {
+  const chronicle = new Chronicle()
+  const playground = new Playground({ cast, seed, record: record => chronicle.add([record]) })
+  playground.run(2 * second)
+  playground.perform({ action: 'apply', text: web })
+  playground.run(4 * second)
+  const { leader } = leadersIn(chronicle).at(-1)
+  playground.perform({ action: 'kill', targets: [leader.split('/')[0]], power: true, stayDown: true })
+  playground.run(6 * second)
+  return { chronicle, leader }
+}
+/** The first run in which the votes do not split: what follows is about an election that is decided at once. */
+function decidedAtOnce(seed = 7) {
+  const run = played(seed)
+  return leadersIn(run.chronicle).at(-1).term === 2 || seed === 16 ? run : decidedAtOnce(seed + 1)
+}
+const { chronicle, leader } = decidedAtOnce()
+const textsOf = chain => stepsOf(chronicle, chain).steps.map(({ actor, text }) => `${actor} ${text}`)
+
+t.test("a Deployment's creation leads to its containers' start", async t => {
+  const maker = makerOf(chronicle, 'deployments/default/web')
+  t.hasStrict(maker, { from: 'root/you', type: 'request' })
+  const chain = chainOf(chronicle, maker.id)
+  t.ok(chain.isWhole)
+  const texts = textsOf(chain)
+  const told = [
+    /^you create deployments\/default\/web$/,
+    /^deployment-controller creates replicasets\/default\/web-/,
+    /^replicaset-controller creates 4 pods/,
+    /^scheduler binds 4 pods/,
+    /kubelet patches the status of .*pods.*: running and ready/
+  ]
+  const places = told.map(step => texts.findIndex(text => step.test(text)))
+  t.notOk(places.includes(-1), `all of it is told: ${texts.join('\n')}`)
+  t.strictSame(
+    places,
+    places.toSorted((a, b) => a - b),
+    'in that order'
+  )
+  const pods = chronicle.objectsAt(chronicle.untilUs, 'pods/')
+  const started = chain.messages.filter(({ text }) => /^PATCH .*pods\/web-.*status/.test(text))
+  for (const { metadata } of pods)
+    t.ok(
+      started.some(({ text }) => text.includes(metadata.name)),
+      `${metadata.name} came of it`
+    )
+})
+
+t.test('from the start of one container back to who asked for it', async t => {
+  const last = chronicle.messages.findLast(({ text }) => /^PATCH .*pods\/web-.*status/.test(text))
+  const pod = /pods\/([^/]+)/.exec(last.text)[1]
+  const texts = textsOf(chainOf(chronicle, last.id))
+  t.match(texts[0], /^you create deployments\/default\/web/)
+  t.ok(
+    texts.some(text => text.startsWith(`scheduler binds pods/default/${pod} to worker-`)),
+    texts.join('\n')
+  )
+})
+
+t.test('an event is followed through every watch that got it', async t => {
+  const isOfPod = ({ kind, from, text }) => kind === 'items' && from.endsWith('/store') && text.includes('put /registry/pods/')
+  const told = chronicle.messages.find(isOfPod)
+  const heard = chainOf(chronicle, told.id).messages.filter(({ kind, cause }) => kind === 'items' && cause === told.id)
+  t.ok(heard.length >= 3, `${heard.length} were told`)
+  t.ok(heard.some(({ to }) => to.endsWith('/scheduler')))
+})
+
+t.test('a heartbeat leads to its answer and nothing else', async t => {
+  const beat = chronicle.messages.findLast(
+    ({ text, from, atUs }) => /^heartbeat term 1/.test(text) && from === leader && atUs < 2.9 * second
+  )
+  const { messages } = chainOf(chronicle, beat.id)
+  t.ok(messages.length <= 4, messages.map(message => `${message.from} ${saying(message)}`).join('\n'))
+  t.equal(chainOf(chronicle, 999_999_999), undefined, 'nobody knows that one')
+})
+
+t.test('the election that follows, vote by vote', async t => {
+  const last = campaignsIn(chronicle, 4 * second, 6 * second).find(({ outcome }) => outcome === 'elected')
+  t.hasStrict(last, { term: 2, triesBefore: 0 })
+  t.not(last.candidate, leader)
+  t.strictSame(
+    last.rounds.map(({ kind }) => kind),
+    ['preVote', 'vote']
+  )
+  for (const { ballots } of last.rounds) t.ok(ballots.some(({ verdict, answeredUs }) => verdict === 'yes' && answeredUs > 4 * second))
+  t.hasStrict(leadersIn(chronicle), [
+    { term: 1, leader },
+    { term: 2, leader: last.candidate }
+  ])
+})
+
+t.test('members as they are: who leads has the longest log, who is down has what it had', async t => {
+  const members = membersAt(chronicle, 6 * second)
+  t.equal(members.length, 3)
+  const now = members.find(({ role, state }) => role === 'leader' && state === 'running')
+  t.equal(now.term, 2)
+  for (const { logIndex, commitIndex } of members) {
+    t.ok(logIndex <= now.logIndex && commitIndex <= logIndex)
+    t.ok(commitIndex > 0)
+  }
+  t.hasStrict(
+    members.find(({ address }) => address === leader),
+    { state: 'down', term: 1 }
+  )
+})

@@ -1,0 +1,88 @@
+// What became of an object, and how it is written.
+
+import t from 'tap'
+import { parse } from 'yaml'
+import { differences, historyOf, isWhole, statedOf, traitsOf, yamlOf } from '../../../lib/dashboard/views/index.js'
+import { object, removed, second, stored } from './records.js'
+
+t.test('differences are short lines', t => {
+  const table: readonly (readonly [unknown, unknown, readonly string[]])[] = [
+    [{ spec: { replicas: 3 } }, { spec: { replicas: 5 } }, ['spec.replicas 3 → 5']],
+    [{ a: 1 }, { a: 1, b: [] }, ['b  → []']],
+    [{ a: { b: 'x' } }, {}, ['a {"b":"x"} → ']],
+    [
+      { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: '1' }] } },
+      { status: { conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: '2' }] } },
+      ['status.conditions[Ready].status False → True']
+    ],
+    [{ c: [] }, { c: [{ name: 'web', image: 'nginx' }] }, ['c[web]  → {"name":"web","image":"nginx"}']],
+    [{ metadata: { resourceVersion: '1' } }, { metadata: { resourceVersion: '2' } }, []],
+    [{ a: [1, 2] }, { a: [1, 3] }, ['a [1,2] → [1,3]']],
+    [{ t: { status: 'x' } }, { t: null }, ['t x → ']]
+  ]
+  for (const [before, after, lines] of table) {
+    const found = differences(before, after).map(one => `${one.path} ${one.before} → ${one.after}`)
+    t.strictSame(found, lines)
+  }
+  t.end()
+})
+
+t.test('history: the last first, only what was by then, nothing that only beats', t => {
+  const web = (replicas: number) => object('Deployment', 'web', { spec: { replicas } })
+  const versions = [stored(1, 1, web(1)), stored(2, 2, web(1)), stored(3, 3, web(2)), removed(4, 4, web(2)), stored(5, 5, web(7))]
+  const told = (us: number, since = 0) => historyOf(versions, us, since).map(({ atUs, what }) => `${atUs} ${what}`)
+  t.strictSame(told(4), ['4 deleted', '3 changed', '1 created'])
+  t.strictSame(told(5)[0], '5 created')
+  t.strictSame(told(3, second), ['3 changed', '1 first seen'])
+  t.end()
+})
+
+t.test('YAML is read back as the same', t => {
+  const values = {
+    texts: [
+      '',
+      'plain text',
+      'yes',
+      'null',
+      '1.28',
+      '- a',
+      'a: b',
+      'a #b',
+      ' x',
+      'x ',
+      '@a',
+      '"',
+      'ü',
+      'a:',
+      'nginx:1.28',
+      '2026-01-01',
+      '0x1f',
+      '<b>',
+      '*'
+    ],
+    lines: 'a\n  b\n\nc',
+    ended: 'a\nb\n',
+    twice: 'a\n\n',
+    tabbed: 'a\tb\nc',
+    empty: { list: [], map: {}, nothing: null },
+    nested: [[1, [2]], [{ a: 1, b: { c: [true, -1.5] } }]],
+    'odd key: x': 1,
+    on: 1
+  }
+  t.strictSame(parse(yamlOf(values)), values)
+  t.end()
+})
+
+t.test('what one edits is what was asked for', t => {
+  const one = object('ConfigMap', 'c', { metadata: { resourceVersion: '4', labels: { a: 'b' } }, status: { x: 1 } })
+  const stated = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c', namespace: 'default', labels: { a: 'b' } } }
+  t.strictSame(parse(yamlOf(statedOf({ ...one, data: { k: 'v' } }))), { ...stated, data: { k: 'v' } })
+  t.equal(isWhole({ ...object('Secret', 's'), data: { password: 'c2VjcmV0' } }), true)
+  t.equal(isWhole({ ...object('Secret', 's'), data: { password: '(not shown)' } }), false, 'who applied that would lose it')
+  t.hasStrict(traitsOf({ ...one, data: { k: 'v' } }), [
+    { name: 'status.x', text: '1' },
+    { name: 'data.k', text: 'v' },
+    { name: 'Labels', text: 'a=b' }
+  ])
+  t.end()
+})

@@ -1,0 +1,73 @@
+// Labels: what an arrow is called, and where that has room.
+
+import t from 'tap'
+import { distanceTo, labelsOf, namesOf } from '../../../lib/dashboard/views/index.js'
+import { digest } from '../../../lib/runtime/trace/index.js'
+import { message, raft } from './talk.js'
+
+t.test('a message has names for more room and for less', async t => {
+  const cases = [
+    [raft('a/store', 'b/store', 'vote term 3 lastIndex 9 lastTerm 2'), ['vote for me in term 3?', 'vote for me?', 'vote?']],
+    [raft('a/store', 'b/store', 'append term 3 prevIndex 32 entries 1'), ['entry 33']],
+    [raft('a/store', 'b/store', ''), ['log']],
+    [{ kind: 'ask', type: 'request', text: 'PATCH /api/v1/nodes/a/status' }, ['patch nodes/status', 'patch nodes', 'patch']],
+    [{ kind: 'answer', type: '', text: 'status 409, body 345 bytes' }, ['409']],
+    [{ kind: 'failure', type: '', text: 'code held, definite true, detail by a' }, ['rejected: held', 'rejected']],
+    [{ kind: 'tell', type: 'write', text: 'value 1, token 2' }, ['write: value 1, token 2', 'write: value 1…', 'write']],
+    [{ kind: 'ask', type: 'prepare', text: 'x'.repeat(99) }, ['prepare']],
+    [{ kind: 'tell', type: 'y'.repeat(99), text: '' }, [`${'y'.repeat(33)}…`]]
+  ]
+  for (const [one, names] of cases) t.strictSame(namesOf(message('a/x', 'b/y', one)), names)
+})
+
+t.test('a response that is a list is named after its request', async t => {
+  const request = message('b/y', 'a/x', { kind: 'ask', type: 'listeners', text: '' })
+  const cases = [
+    [digest([{}, {}, {}]), request, ['listeners: 3 items', 'listeners']],
+    ['3 of them', request, ['listeners: 3 items', 'listeners']],
+    [digest([]), request, ['listeners: 0 items', 'listeners']],
+    ['3 items', undefined, ['response: 3 items', 'response']]
+  ]
+  for (const [text, cause, names] of cases) t.strictSame(namesOf(message('a/x', 'b/y', { kind: 'answer', type: '', text }), cause), names)
+})
+
+const room = { box: { x1: 0, y1: 0, x2: 400, y2: 200 }, ys: [0, 200], widthOf: text => text.length * 6 }
+const down = (x, names, more = {}) => ({ x1: x, y1: 0, x2: x, y2: 200, names, isAnswer: false, ...more })
+
+t.test('a question stands left of its answer, level where there is room and else along the arrow', async t => {
+  const [question, answer] = labelsOf([down(200, ['acquire']), down(201, ['token 1'], { y1: 200, y2: 0, isAnswer: true })], room)
+  t.strictSame([question.text, answer.text], ['acquire ↓', 'token 1 ↑'])
+  t.ok(question.x2 < 200 && answer.x1 > 201)
+  t.strictSame([question.y1, question.y2, answer.y1, answer.y2], [100, 100, 100, 100])
+  const [between] = labelsOf([down(200, ['prepare']), down(175, []), down(225, [])], room)
+  t.equal(between.x1, between.x2)
+})
+
+t.test('in less room it has a shorter name, or none', async t => {
+  const textsAt = (gap, y2) =>
+    labelsOf([down(200, ['vote for me in term 3?', 'vote?'], { y2 }), down(200 - gap, []), down(200 + gap, [])], room)
+  t.hasStrict(textsAt(25, 200), [{ text: 'vote for me in term 3?' }])
+  t.hasStrict(textsAt(25, 60), [{ text: 'vote?' }])
+  t.strictSame(textsAt(10, 200), [])
+})
+
+t.test('no label leaves the picture, or touches an arrow or another label', async t => {
+  const arrows = Array.from({ length: 14 }, (_, at) =>
+    down((at * 97) % 380, ['a longer name', 'short'], {
+      x2: ((at * 97) % 380) + (at % 4) * 9,
+      y1: (at % 3) * 100,
+      y2: ((at + 1) % 3) * 100
+    })
+  )
+  const labels = labelsOf(arrows, room)
+  const pointsOf = ({ x1, y1, x2, y2 }) => Array.from({ length: 21 }, (_, at) => [x1 + ((x2 - x1) * at) / 20, y1 + ((y2 - y1) * at) / 20])
+  const isClear = label =>
+    pointsOf(label).every(
+      ([x, y]) =>
+        Math.min(x, y, 400 - x, 200 - y) >= 0 &&
+        arrows.every(arrow => distanceTo(arrow, x, y) >= 3) &&
+        labels.every(other => other === label || distanceTo(other, x, y) >= 12)
+    )
+  t.ok(labels.length > 7, `${labels.length} labels`)
+  t.ok(labels.every(isClear))
+})

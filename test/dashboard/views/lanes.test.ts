@@ -1,0 +1,92 @@
+// Lanes: machines stay together, the order never changes, and there is never more than there is room for.
+
+import t from 'tap'
+import { lanesOf, othersInWords, othersKey, sharersInWords } from '../../../lib/dashboard/views/index.js'
+
+function talk(pairs) {
+  const spoken = new Map()
+  for (const [pair, count] of Object.entries(pairs))
+    for (const actor of pair.split(' ')) spoken.set(actor, (spoken.get(actor) ?? 0) + count)
+  return spoken
+}
+const keysOf = (pairs, lanesMax = 20, kept = []) => lanesOf(talk(pairs), new Set(kept), lanesMax).map(({ key }) => key)
+
+const cluster = {
+  'c0/store c1/store': 100,
+  'c0/store c2/store': 100,
+  'c0/store c0/api': 50,
+  'c0/api w1/kubelet': 20,
+  'c0/api w2/kubelet': 20,
+  'c0/api c0/scheduler': 9
+}
+
+const order = [
+  'root/you',
+  'a/client',
+  'a/lock',
+  'worker-2/kubelet',
+  'worker-10/kubelet',
+  'control-0/deployment-controller',
+  'control-0/scheduler',
+  'control-0/apiserver',
+  'control-0/store',
+  'control-1/store'
+]
+
+t.test('lines stand as a request goes, whoever speaks how much and whatever stood before', async t => {
+  for (let chosen = 1; chosen < 2 ** order.length; chosen += 37) {
+    const some = order.filter((_, at) => chosen & (1 << at))
+    const spoken = new Map(some.toReversed().map((actor, at) => [actor, 1 + ((at * chosen) % 50)]))
+    t.strictSame(
+      lanesOf(spoken, new Set(), 20, order.toReversed()).map(({ key }) => key),
+      some
+    )
+  }
+})
+
+t.test('where there is no room the quietest of a machine share a line, then the quietest of all', async t => {
+  const lanes = lanesOf(talk({ ...cluster, 'c0/api c0/one': 2, 'c0/api c0/two': 1 }), new Set(), 7)
+  t.equal(lanes.length, 7)
+  t.hasStrict(
+    lanes.find(({ key }) => key === 'c0'),
+    { actors: ['c0/two', 'c0/one', 'c0/scheduler'] }
+  )
+  const many = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`c0/api w${at}/kubelet`, at < 997 ? 1 + (at % 10) : at]))
+  const few = lanesOf(talk(many), new Set(['w5/kubelet']), 6)
+  t.equal(few.length, 6)
+  t.ok(
+    few.some(({ key }) => key === 'w5/kubelet'),
+    'who is chosen keeps a line of its own'
+  )
+  t.ok(
+    few.some(({ key }) => key === 'w999/kubelet'),
+    'as do those that speak most'
+  )
+  t.equal(few.find(({ key }) => key === othersKey).actors.length, 996)
+})
+
+t.test('many that are alike share a line, though there would be room for some of them', async t => {
+  const alike = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`c0/api w${at}/kubelet`, 30 + (at % 7)]))
+  const lanes = lanesOf(talk({ ...alike, 'c0/api c0/scheduler': 2, 'c0/api w7/kubelet': 900 }), new Set(['w5/kubelet']), 12)
+  t.strictSame(lanes.map(({ key }) => key).sort(), ['c0/api', 'c0/scheduler', othersKey, 'w5/kubelet', 'w7/kubelet'])
+  t.equal(othersInWords(lanes.find(({ key }) => key === othersKey)), '998 kubelets')
+  const bursts = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`c0/api w${at}/kubelet`, at % 50 === 0 ? 60 : 1]))
+  t.strictSame(
+    lanesOf(talk({ ...bursts, 'c0/api c0/scheduler': 2 }), new Set(), 12)
+      .map(({ key }) => key)
+      .sort(),
+    ['c0/api', 'c0/scheduler', othersKey],
+    'who has its turn now stands for nothing'
+  )
+})
+
+t.test('nobody speaks: there are only those that are kept', async t => {
+  t.strictSame(keysOf({}), [])
+  t.strictSame(keysOf({}, 20, ['c0/store']), ['c0/store'])
+})
+
+t.test('a shared lane is named after its actors, whichever is busiest', async t => {
+  const actors = ['w1/kube-proxy', 'w1/kubelet', 'w1/containers']
+  for (const order of [actors, actors.toReversed()])
+    t.equal(sharersInWords({ key: 'w1', machine: 'w1', actors: order }), 'kubelet, containers, kube-proxy')
+})

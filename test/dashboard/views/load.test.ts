@@ -1,0 +1,83 @@
+// Load: how much, how long, and what was done meanwhile.
+
+import t from 'tap'
+import { amount, loadOf } from '../../../lib/dashboard/views/index.js'
+import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
+import { chronicleOf, message, second } from './records.js'
+
+function asked(atUs: number, tookUs: number, text: string): TraceRecord[] {
+  const ask = message(atUs + 1, 'a/x', 'b/apiserver', 'ask', text, { type: 'request', sentUs: atUs })
+  return [ask, message(atUs + tookUs, 'b/apiserver', 'a/x', 'answer', '', { cause: ask.id })]
+}
+
+t.test('latency by kind of request; an answer to nobody known counts as a message only', t => {
+  const records = [
+    ...asked(0, 1_000, 'GET /api/v1/pods'),
+    ...asked(second, 3_000, 'GET /api/v1/pods'),
+    ...asked(second, 9_000, 'POST /api/v1/pods'),
+    message(second, 'b/apiserver', 'a/x', 'answer', '', { cause: 999_999 }),
+    message(second, 'b/apiserver', 'a/x', 'tell', '', { isLost: true })
+  ]
+  const { charts } = loadOf(chronicleOf(records), 0, 2 * second)
+  t.strictSame(
+    charts.map(({ title }) => title),
+    ['Messages', 'API writes', 'API reads']
+  )
+  t.equal(charts[0]?.summary, '8 messages, 1 lost')
+  t.equal(charts[2]?.summary, '2 responses: median 1 ms, p99 3 ms')
+  t.strictSame(
+    charts[2]?.lines[1]?.values.filter(value => value !== undefined),
+    [1_000, 3_000]
+  )
+  t.end()
+})
+
+t.test('messages that were not kept are counted where they were', t => {
+  const gap = { what: 'gap', sinceUs: second, atUs: 3 * second, messages: 400 } as const
+  const [chart] = loadOf(chronicleOf([message(5, 'a/x', 'b/y'), gap]), 0, 4 * second).charts
+  t.equal(chart?.summary, '401 messages, 400 not recorded')
+  const values = [15, 60, 100].map(piece => Math.round(chart?.lines[0]?.values[piece] ?? -1))
+  t.strictSame(values, [0, 200, 0])
+  t.end()
+})
+
+t.test('threads: busy by what they did since, and from zero after a restart', t => {
+  const load = (atUs: number, busyMs: number, waiting: number): TraceRecord => ({
+    what: 'load',
+    atUs,
+    thread: 'main',
+    turns: 1,
+    busyMs,
+    waiting,
+    heapBytes: 2 ** 20
+  })
+  const records = [load(0, 0, 0), load(second, 500, 7), load(2 * second, 100, 0), load(3 * second, 1_100, 1)]
+  const { charts } = loadOf(chronicleOf(records), 0, 3 * second)
+  const values = charts.find(({ unit }) => unit === 'share')?.lines[0]?.values ?? []
+  t.strictSame([values[10], values[60], values[110]], [0.5, undefined, 1])
+  t.hasStrict(
+    charts.slice(2).map(({ summary }) => summary),
+    ['peak 7', 'peak 1 MiB']
+  )
+  t.end()
+})
+
+t.test('nothing known is no failure, deeds and broken promises are marked', t => {
+  t.equal(loadOf(chronicleOf([]), 0, 1).charts.length, 1)
+  const records: readonly TraceRecord[] = [
+    { what: 'deed', atUs: 5, deed: 'pause', text: 'You pause a', targets: ['a'], isHarm: true },
+    { what: 'verdict', atUs: 6, guarantee: 'Reads are not stale', excerpt: '' }
+  ]
+  t.hasStrict(loadOf(chronicleOf(records), 0, 9).marks, [{ atUs: 5 }, { text: 'Reads are not stale', isHarm: true }])
+  t.equal(amount(0.256, 'share'), '26 %')
+  t.end()
+})
+
+t.test('requests without recorded contents do not look like the total of reads and writes', t => {
+  const { charts } = loadOf(chronicleOf([...asked(0, 1_000, ''), ...asked(second, 3_000, 'GET /api/v1/pods')]), 0, 2 * second)
+  t.match(charts.slice(1), [
+    { title: 'API reads', summary: /^1 responses?: median 3 ms, p99 3 ms$/ },
+    { title: 'API requests without recorded contents', summary: /median 1 ms.*neither reads nor writes/ }
+  ])
+  t.end()
+})

@@ -1,0 +1,154 @@
+// Objects: what is not as asked for, and which lines of the tree are seen.
+
+import t from 'tap'
+import { countsOf, healthOf, Objects, type Row, rowsOf, scopes } from '../../../lib/dashboard/views/index.js'
+import type { TracedObject } from '../../../lib/runtime/trace/index.js'
+import { object, second, stored } from './records.js'
+
+const ready = [{ type: 'Ready', status: 'True' }]
+const waitingFor = (reason: string, message = ''): object => ({
+  phase: 'Pending',
+  containerStatuses: [{ name: 'web', state: { waiting: { reason, message } } }]
+})
+
+t.test('health, in words', t => {
+  const on = { nodeName: 'w1' }
+  const table: readonly (readonly [string, TracedObject, string, string])[] = [
+    ['ready', object('Pod', 'a', { spec: on, status: { phase: 'Running', conditions: ready } }), 'good', 'ready'],
+    ['new', object('Pod', 'a', { spec: {} }), 'waiting', 'waiting for a node'],
+    ['starting', object('Pod', 'a', { spec: on, status: waitingFor('ContainerCreating') as any }), 'waiting', 'starting on w1'],
+    ['image', object('Pod', 'a', { spec: on, status: waitingFor('ImagePullBackOff', 'no such') as any }), 'bad', 'ImagePullBackOff'],
+    [
+      'no room',
+      object('Pod', 'a', { spec: {}, status: { conditions: [{ type: 'PodScheduled', status: 'False' }] } }),
+      'bad',
+      'has no node'
+    ],
+    ['ending', object('Pod', 'a', { metadata: { deletionTimestamp: 'x' } }), 'waiting', 'terminating'],
+    ['done', object('Pod', 'a', { status: { phase: 'Succeeded' } }), 'over', 'finished'],
+    ['few', object('ReplicaSet', 'a', { spec: { replicas: 3 }, status: { readyReplicas: 1 } }), 'waiting', '1 of 3 ready'],
+    ['none', object('ReplicaSet', 'a', { spec: { replicas: 0 } }), 'over', 'scaled to zero'],
+    ['silent', object('Node', 'a', { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }), 'bad', 'stopped reporting'],
+    [
+      'unseen',
+      object('Deployment', 'a', { metadata: { generation: 2 }, status: { observedGeneration: 1 } }),
+      'waiting',
+      'not yet observed by its controller'
+    ],
+    ['custom', object('Database', 'a', { status: { conditions: [{ type: 'Ready', status: 'False' }] } }), 'waiting', 'not ready'],
+    ['odd', object('Database', 'a', { status: { conditions: 'none' } }), 'good', '']
+  ]
+  for (const [name, one, level, text] of table) t.hasStrict(healthOf(one), { level, text }, name)
+  t.end()
+})
+
+const web = object('Deployment', 'web', { spec: { replicas: 2 }, status: { replicas: 2, readyReplicas: 2, updatedReplicas: 2 } })
+const set = object('ReplicaSet', 'web-1', { owner: web, spec: { replicas: 2 }, status: { readyReplicas: 2 } })
+const pod = (name: string, status: object = { phase: 'Running', conditions: ready }): TracedObject =>
+  object('Pod', name, {
+    owner: set,
+    metadata: { labels: { app: 'web' } },
+    spec: { nodeName: 'w1', containers: [{ name: 'web', image: 'nginx' }] },
+    status: status as any
+  })
+const node = object('Node', 'w1', { status: { conditions: ready } })
+const objectsOf = (...all: readonly TracedObject[]): Objects => new Objects(all.map((one, at) => stored(at, at, one)))
+const seen = (rows: readonly Row[]): string[] => rows.map(({ depth, kind, name }) => `${' '.repeat(depth)}${kind} ${name}`.trimEnd())
+const wanted = { grouping: 'workloads', folds: new Map<string, boolean>(), search: '' } as const
+
+t.test('a few are unfolded, down to pods; a pod unfolds to its containers', t => {
+  const objects = objectsOf(web, set, pod('web-1-b'), pod('web-1-a'), node, object('ConfigMap', 'c'))
+  const rows = rowsOf(objects, wanted)
+  t.strictSame(seen(rows), ['Deployment web', ' ReplicaSet web-1', '  Pod web-1-a', '  Pod web-1-b'])
+  const folds = new Map([[rows[1]?.id ?? '', false]])
+  t.strictSame(seen(rowsOf(objects, { ...wanted, folds })), ['Deployment web', ' ReplicaSet web-1'])
+  const open = new Map([[rows[2]?.id ?? '', true]])
+  t.strictSame(seen(rowsOf(objects, { ...wanted, folds: open })).slice(2, 4), ['  Pod web-1-a', '   Container web'])
+  t.end()
+})
+
+t.test('what is not as asked for stands first, and says so where it is folded', t => {
+  const other = object('Deployment', 'api', { spec: { replicas: 1 }, status: { replicas: 1, readyReplicas: 1, updatedReplicas: 1 } })
+  const objects = objectsOf(other, web, set, pod('web-1-a', waitingFor('ErrImagePull', 'no such image')))
+  const rows = rowsOf(objects, { ...wanted, folds: new Map([['/deployments/default/web', false]]) })
+  t.strictSame(seen(rows), ['Deployment web', 'Deployment api'])
+  t.hasStrict(rows[0], { level: 'bad', reason: 'web-1-a ErrImagePull: no such image' })
+  t.hasStrict(countsOf(objects), { workload: { total: 2, bad: 1, waiting: 0 }, node: { total: 0 } })
+  t.end()
+})
+
+t.test('where no condition gives a reason, the last event does', t => {
+  const starting = pod('p', waitingFor('ContainerCreating'))
+  const said = (name: string, reason: string) => ({
+    ...object('Event', name),
+    reason,
+    message: 'x',
+    involvedObject: { uid: starting.metadata.uid }
+  })
+  const [row] = rowsOf(objectsOf(starting, said('1', 'Scheduled'), said('2', 'Pulling')), wanted)
+  t.hasStrict(row, { level: 'waiting', reason: 'Pulling: x' })
+  const long = stored(10 * second, 9, starting)
+  t.match(
+    rowsOf(new Objects([stored(0, 1, said('1', 'Scheduled')), long]), wanted)[0],
+    { reason: /^$/ },
+    'what was told long before is none'
+  )
+  t.end()
+})
+
+t.test('by Services: what is in their EndpointSlices, and what is selected and is not', t => {
+  const [a, b] = [pod('a'), pod('b')]
+  const service = object('Service', 'web', { spec: { selector: { app: 'web' } } })
+  const slice = {
+    ...object('EndpointSlice', 'web-x', { metadata: { labels: { 'kubernetes.io/service-name': 'web' } } }),
+    endpoints: [{ addresses: ['10.0.0.1'], conditions: { ready: true }, targetRef: { uid: a.metadata.uid } }]
+  }
+  const rows = rowsOf(objectsOf(service, slice, a, b), { ...wanted, grouping: 'services' })
+  t.strictSame(seen(rows), ['Service web', ' EndpointSlice web-x', '  Pod a', ' Pod b'])
+  t.match(rows[2]?.text, /receives traffic at 10\.0\.0\.1/)
+  t.match(rows[3]?.text, /not in any EndpointSlice/)
+  t.end()
+})
+
+t.test('by nodes, by kinds, and by what is searched for', t => {
+  const objects = objectsOf(node, web, set, pod('web-1-a'), object('Secret', 's'))
+  t.strictSame(seen(rowsOf(objects, { ...wanted, grouping: 'nodes' })), ['Node w1', ' Pod web-1-a'])
+  t.strictSame(
+    rowsOf(objects, { ...wanted, grouping: 'kinds' }).map(({ name }) => name),
+    ['Deployment', 'Node', 'Pod', 'ReplicaSet', 'Secret']
+  )
+  t.strictSame(seen(rowsOf(objects, { ...wanted, search: 'APP=web pod' })), ['Pod web-1-a'])
+  t.strictSame(rowsOf(objects, { ...wanted, search: 'nowhere' }), [])
+  t.end()
+})
+
+t.test('owners in a circle are no harm', t => {
+  const a = object('Thing', 'a')
+  const b = object('Thing', 'b', { owner: a })
+  const circle = object('Thing', 'a', { owner: b })
+  t.strictSame(rowsOf(objectsOf(circle, b), wanted), [])
+  t.equal(rowsOf(objectsOf(circle, b), { ...wanted, grouping: 'kinds' }).length, 1)
+  t.end()
+})
+
+t.test('a namespace narrows every order and the search', async t => {
+  const podIn = (namespace: string) => object('Pod', `in-${namespace}`, { metadata: { namespace }, spec: { nodeName: 'w1' } })
+  const objects = objectsOf(node, podIn('default'), podIn('kube-system'), podIn('shop'))
+  const table = [
+    [scopes.own, ['in-default', 'in-shop']],
+    [scopes.all, ['in-default', 'in-kube-system', 'in-shop']],
+    ['kube-system', ['in-kube-system']],
+    ['empty', []]
+  ] as const
+  for (const [namespace, names] of table) {
+    for (const more of [{}, { grouping: 'nodes' }, { grouping: 'kinds', folds: new Map([['Pod', true]]) }, { search: 'in-' }] as const) {
+      const pods = rowsOf(objects, { ...wanted, ...more, namespace }).filter(({ kind }) => kind === 'Pod')
+      t.strictSame(
+        pods.map(({ name }) => name),
+        names,
+        `${namespace} ${JSON.stringify(more)}`
+      )
+    }
+    t.equal(countsOf(objects, namespace).workload.total, names.length)
+  }
+})

@@ -1,0 +1,78 @@
+// The ring of a running cluster or a file, which have only what members showed and said: it says what is known, and guesses nothing.
+
+import t from 'tap'
+import { captionOf, ringAt, stepAt, stepBeside } from '../../../lib/dashboard/views/index.js'
+import { chronicleOf, raft, store } from './talk.js'
+
+const [a, b, c] = ['c0/store', 'c1/store', 'c2/store']
+const second = 1_000_000
+const log = (logIndex, commitIndex = logIndex) => ({ logIndex, commitIndex })
+
+const election = [
+  store(c, 0, { role: 'leader', leader: c, ...log(7, 6) }),
+  store(c, 100, { role: 'leader', leader: c, ...log(9) }),
+  store(a, 100, { leader: c, ...log(9) }),
+  store(b, 100, { leader: c, ...log(9) }),
+  store(c, 500_000, { role: 'leader', leader: c, ...log(9) }, 'down'),
+  store(a, second, log(9)),
+  raft(a, b, 'preVote term 2 lastIndex 9 lastTerm 1', { sentUs: second }),
+  raft(a, c, 'preVote term 2 lastIndex 9 lastTerm 1', { sentUs: second + 1, isLost: true }), // Threads ask one after the other.
+  raft(b, a, 'preVoteResponse term 2 granted true', { sentUs: second + 400 }),
+  raft(a, b, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second + 800 }),
+  raft(b, a, 'voteResponse term 2 granted true', { sentUs: second + 1200 }),
+  store(a, second + 1500, { role: 'leader', term: 2, leader: a, ...log(10, 9) })
+]
+
+t.test('roles, votes and reasons come from the messages; timers and older terms stay unknown', async t => {
+  const chronicle = chronicleOf(election)
+  t.match(ringAt(chronicle, 600_000), { headline: 'There is no leader: c2 is down, and the others are still waiting for its heartbeat.' })
+  t.hasStrict(ringAt(chronicle, second + 150), {
+    members: [{ role: 'preCandidate', term: 1, votes: [a] }],
+    messages: [{ word: 'would you vote in term 2?', progress: 0.5, state: 'flying' }, { to: c }]
+  })
+  t.match(stepBeside(chronicle, second, 1, 'election'), { text: /^c0 asks whether/ }, 'one timeout is one step')
+  const ring = ringAt(chronicle, second + 2000)
+  t.equal(ring.headline, 'c0 is the leader of term 2: c2 went silent, its own timer expired, and c1 voted for it.')
+  t.match(ring.unknown, /Only the playground/)
+  t.strictSame(
+    ring.members.map(({ vote, timer, timeOut }) => [vote, timer, timeOut]),
+    [a, a, c].map(vote => [vote, undefined, undefined])
+  )
+  t.equal(ring.members[0].entries.map(({ term = '?' }) => term).join(''), '??????1112')
+})
+
+t.test('every no has its reason, or says that it has none', async t => {
+  const rows = [
+    [{}, [], 5, 'no, this is term 5'],
+    [{}, [raft(b, c, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second - 10 })], 2, 'no, I voted for myself'],
+    [{}, [raft(b, c, 'voteResponse term 2 granted true', { sentUs: second - 10 })], 2, 'no, I voted for c2'],
+    [{ term: 2, leader: c }, [], 2, 'no, we have a leader'],
+    [log(12), [], 2, 'no, your log is shorter'],
+    [log(9), [], 2, 'no']
+  ]
+  for (const [facts, before, term, word] of rows) {
+    const question = raft(a, b, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second })
+    const answer = raft(b, a, `voteResponse term ${term} granted false`, { sentUs: second + 400 })
+    const chronicle = chronicleOf(store(a, 0), store(b, 0, facts), store(c, 0), before, question, answer)
+    t.hasStrict(ringAt(chronicle, second + 500).messages, [{ word, kind: 'no' }])
+  }
+})
+
+t.test('an election is found behind any run of heartbeats; what was not kept is said so', async t => {
+  const beats = Array.from({ length: 300 }, (_, at) => raft(a, b, '', { sentUs: 2 * second + at * 200_000 }))
+  const chronicle = chronicleOf(election, beats)
+  t.match(stepBeside(chronicle, chronicle.untilUs, -1, 'message'), { text: /not recorded/, isRoutine: true })
+  t.match(stepBeside(chronicle, chronicle.untilUs, -1, 'election'), {
+    text: 'c0 becomes the leader of term 2: with c1 it has 2 of 3 votes, a majority.'
+  })
+  t.equal(stepBeside(chronicle, 2 * second, 1, 'election'), undefined)
+  t.strictSame(ringAt(chronicleOf(), 0).members, [])
+})
+
+t.test('the caption of an old election gives way to its age', async t => {
+  const chronicle = chronicleOf(election)
+  const captionAt = us => captionOf(stepAt(chronicle, us, 'election'), us)
+  t.match(captionAt(2 * second), /^c0 becomes the leader of term 2/)
+  t.equal(captionAt(46.5 * second), 'No member has voted, stopped or started in the last 45 s.')
+  t.equal(captionOf(undefined, second), '')
+})

@@ -1,0 +1,76 @@
+// Scheduling explained: the real scheduler decides, and the explanation must name its reasons.
+
+import t from 'tap'
+import { accountOf, lastScheduled } from '../../../lib/dashboard/views/index.js'
+import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
+import { defaultPlugins, explain, Scheduler } from '../../../lib/kubernetes/scheduler/index.js'
+import type { ObjectRecord, TracedObject } from '../../../lib/runtime/trace/index.js'
+import { clusterOf, info, node, pod, schedule } from '../../kubernetes/scheduler/fixtures.js'
+import { chronicleOf, keyOf, stored } from './records.js'
+
+const traced = (one: object): TracedObject => one as TracedObject
+const bound = (one: Pod, nodeName: string): Pod => ({ ...one, spec: { ...one.spec, nodeName } })
+const nodes = [node('a'), node('b', { allocatable: { cpu: '2' } }), node('c', { spec: { unschedulable: true } })]
+
+t.test('every plugin says of every node what it said when it decided', t => {
+  const cluster = clusterOf(nodes, { a: [pod('x', { requests: { cpu: '1' } })] })
+  const wanted = info(pod('new', { requests: { cpu: '1', memory: '1Gi' } }))
+  const { plugins, feasible, totals } = explain(wanted, cluster)
+  t.strictSame(feasible, ['a', 'b'])
+  t.strictSame(plugins.find(({ name }) => name === 'NodeUnschedulable')?.rejections, new Map([['c', ['node(s) were unschedulable']]]))
+  t.equal(plugins.length, defaultPlugins.length)
+  const winner = schedule(wanted, cluster, { random: () => 0, start: 0 }).node?.name ?? ''
+  t.equal(totals.get(winner), Math.max(...totals.values()))
+  for (const name of feasible)
+    t.equal(
+      plugins.reduce((sum, { points }) => sum + (points.get(name) ?? 0), 0),
+      totals.get(name)
+    )
+  t.end()
+})
+
+/** Pods made and bound by a scheduler, told as one batch, as a store does. */
+function story(pods: readonly Pod[]): ObjectRecord[] {
+  const scheduler = new Scheduler({ random: () => 0 })
+  for (const one of nodes) scheduler.nodeSet(one, 0)
+  for (const one of pods) scheduler.podSet(one, 0)
+  const records = [...nodes, ...pods].map((one, at) => stored(1, at + 1, traced(one)))
+  for (let decision = scheduler.next(0); decision !== undefined; decision = scheduler.next(0))
+    if (decision.kind === 'bind') records.push(stored(5, records.length + 1, traced(bound(decision.pod.pod, decision.nodeName))))
+  return records
+}
+
+t.test('who won, by how much, and when chance decided', t => {
+  const pods = ['p', 'q', 'r'].map(name => pod(name, { requests: { cpu: '1', memory: '1Gi' } }))
+  const chronicle = chronicleOf(story(pods))
+  for (const one of pods) {
+    const account = accountOf(chronicle, keyOf(traced(one)), 9)
+    t.equal(account?.boundUs, 5)
+    t.match(
+      account?.sentences[0],
+      new RegExp(`^${account?.node} (won with \\d+ points, \\d+ more than|and . had \\d+ points each, so the choice was random)`)
+    )
+  }
+  t.strictSame(lastScheduled(chronicle, 9).length, 3)
+  t.match(lastScheduled(chronicle, 1)[0], { boundUs: undefined, node: /^$/ })
+  t.end()
+})
+
+t.test('other reasons, in words', t => {
+  const big = pod('big', { requests: { cpu: '3' } })
+  const huge = pod('huge', { requests: { cpu: '64' } })
+  const table: readonly (readonly [string, readonly Pod[], string, RegExp])[] = [
+    ['only one', [big, bound(big, 'a')], 'big', /^The pod fit only on a/],
+    ['too large', [huge], 'huge', /^The pod does not fit on any node/],
+    ['not yet', [big], 'big', /^The pod fits on 1 node/],
+    ['with a node', [bound(big, 'a')], 'big', /^The pod was created on a, so no scheduler/],
+    ['against what is known', [huge, bound(huge, 'a')], 'huge', /rule it out \(Insufficient cpu\)/],
+    ['another scheduler', [{ ...big, spec: { ...big.spec, schedulerName: 'mine' } }], 'big', /^The pod is waiting for mine/]
+  ]
+  for (const [name, versions, pods, sentence] of table) {
+    const records = [...nodes, ...versions].map((one, at) => stored(at + 1, at + 1, traced(one)))
+    t.match(accountOf(chronicleOf(records), `pods/default/${pods}`, 99)?.sentences[0], sentence, name)
+  }
+  t.equal(accountOf(chronicleOf([]), 'pods/default/none', 9), undefined)
+  t.end()
+})

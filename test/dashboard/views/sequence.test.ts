@@ -1,0 +1,203 @@
+// The sequence diagram's model: which rows it has, and in which order.
+
+import t from 'tap'
+import { countsIn, type SequenceOptions, type SequenceRow, sequenceOf } from '../../../lib/dashboard/views/index.js'
+import { factChanges } from '../../../lib/dashboard/views/sequence/fact-changes.js'
+import type { ActorRecord, MessageRecord, TraceRecord } from '../../../lib/runtime/trace/index.js'
+import { chronicleOf, message } from './records.js'
+
+const ms = 1000
+
+/** All times are in milliseconds, and an actor is named by its machine. */
+const shows = (at: number, name: string, facts: ActorRecord['facts'] = {}, state: ActorRecord['state'] = 'running'): ActorRecord => {
+  const [address, reason] = [`${name}/x`, state === 'down' ? 'killed' : '']
+  return { what: 'actor', atUs: at * ms, address, actor: `own:${address}`, thread: '', state, reason, facts }
+}
+const tells = (at: number, from: string, to: string, type: string, parts: Partial<MessageRecord> = {}): MessageRecord =>
+  message(at * ms + 500, `${from}/x`, `${to}/x`, 'tell', '', { sentUs: at * ms, type, ...parts })
+const fault = (at: number, text: string, isHarm = true): TraceRecord => ({
+  what: 'deed',
+  atUs: at * ms,
+  deed: '',
+  text,
+  targets: [],
+  isHarm
+})
+const fails = (at: number, excerpt: string, guarantee = 'always: it holds'): TraceRecord => ({
+  what: 'verdict',
+  atUs: at * ms,
+  guarantee,
+  excerpt
+})
+
+/** An actor is recorded when it starts, and again when `init` has run. */
+const started = ['a', 'b', 'c'].flatMap(name => [shows(0, name), shows(0, name)])
+const defaults: SequenceOptions = { untilUs: 1e12, rowsMax: 100, hiddenTypes: new Set(), showsUnrelated: false }
+const diagramOf = (records: readonly TraceRecord[], options: Partial<SequenceOptions> = {}) =>
+  sequenceOf(chronicleOf([...started, ...records]), { ...defaults, ...options })
+
+function lineOf(row: SequenceRow): string {
+  const words = (...parts: readonly unknown[]): string => parts.filter(Boolean).join(' ').replaceAll('/x', '')
+  if (row.what === 'fault') return row.text
+  if (row.what === 'fold') return words('fold', ...countsIn(row).types)
+  if (row.what === 'actor')
+    return words(row.address, row.event, row.text, ...row.changes.map(({ name, before, after }) => `${name}:${before}>${after}`))
+  const to = row.to.map(({ address, isLost }) => (isLost ? `${address}(lost)` : address))
+  return words(`${row.from}>${to}`, row.type, row.role !== 'request' && row.role, row.text, row.delay?.end)
+}
+
+function asks(at: number, from: string, to: string, type: string, text = '', response = ''): MessageRecord[] {
+  const request = tells(at, from, to, type, { kind: 'ask', text })
+  return [request, tells(at + 0.5, to, from, '', { kind: 'answer', cause: request.id, text: response })]
+}
+
+const beats = (from: number, count: number): MessageRecord[] =>
+  Array.from({ length: count }, (_, n) => ['b', 'c'].flatMap(to => asks(from + 10 * n, 'a', to, 'beat', `round ${n}`))).flat()
+const ending = [1, 2, 3].map(n => fault(900 + n, 'end'))
+const ended = ['end', 'end', 'end']
+const request = tells(1, 'a', 'b', 'get', { kind: 'ask' })
+
+const cases: readonly (readonly [string, readonly TraceRecord[], readonly string[], Partial<SequenceOptions>?])[] = [
+  ['a response is named after its request', asks(1, 'a', 'b', 'get', '', '7'), ['a>b get', 'b>a get response 7']],
+  [
+    'an error shows its code, and notices of the runtime are left out',
+    [
+      request,
+      tells(2, 'b', 'a', '', { kind: 'failure', cause: request.id, text: 'code taken, definite true' }),
+      tells(3, 'a', 'b', '', { kind: 'cancel' })
+    ],
+    ['a>b get', 'b>a get error taken']
+  ],
+  ['a broadcast is one row', [tells(1, 'a', 'b', 'hi'), tells(1, 'a', 'c', 'hi', { isLost: true })], ['a>b,c(lost) hi']],
+  [
+    'a change follows its message, although it is recorded a few microseconds earlier',
+    [tells(1, 'a', 'b', 'put', { sentUs: 1495 }), shows(1.49, 'b', { n: 1 }), tells(1.5, 'b', 'a', 'ok')],
+    ['a>b put', 'b changes n:undefined>1', 'b>a ok']
+  ],
+  [
+    'a restart shows what was forgotten',
+    [
+      shows(1, 'b', { term: 2, vote: 'a' }),
+      tells(1, 'b', 'a', 'vote'),
+      fault(1, 'b crashes'),
+      shows(1, 'b', { term: 2, vote: 'a' }, 'down'),
+      shows(1, 'b'),
+      shows(2, 'b', { term: 2, vote: '' })
+    ],
+    ['b changes term:undefined>2 vote:undefined>a', 'b>a vote', 'b crashes', 'b down killed', 'b restarts vote:a>""']
+  ],
+  [
+    'an actor resumes before it sends',
+    [shows(1, 'a', {}, 'paused'), tells(5, 'a', 'b', 'put'), shows(5, 'a'), fault(5, 'healed', false)],
+    ['a paused', 'healed', 'a resumes', 'a>b put']
+  ],
+  [
+    'a held message leaves and arrives',
+    [tells(1, 'a', 'b', 'old', { atUs: 300 * ms }), tells(2, 'a', 'b', 'new'), tells(3, 'a', 'c', 'new')],
+    ['a>b old leaves', 'a>b new', 'a>c new', 'a>b old arrives']
+  ],
+  [
+    'so does a message whose receiver restarts meanwhile',
+    [shows(1, 'b', {}, 'down'), tells(2, 'a', 'b', 'get'), shows(2.2, 'b')],
+    ['b down killed', 'a>b get leaves', 'b restarts', 'a>b get arrives']
+  ],
+  [
+    'an overtaken message is noted where it has its effect',
+    [tells(1, 'a', 'b', 'put'), shows(1.2, 'b', { n: 1 }), shows(1.5, 'b', { n: 2 })],
+    ['a>b put', 'b changes n:undefined>1', 'b receives put from a', 'b changes n:1>2']
+  ],
+  [
+    'interleaved heartbeats and their responses are folded',
+    [...beats(10, 20), ...ending],
+    ['a>b,c beat round 0', 'b>a beat response', 'c>a beat response', 'fold beat,76', ...ended]
+  ],
+  [
+    'a repeat that has an effect stays visible, with its request',
+    [...[1, 2, 3, 4].flatMap(at => asks(at, 'a', 'b', 'get')), shows(5, 'a', { n: 1 }), ...ending],
+    ['a>b get', 'b>a get response', 'fold get,4', 'a>b get', 'b>a get response', 'a changes n:undefined>1', ...ended]
+  ],
+  [
+    'requests that fail in the same way are folded, whatever they contain',
+    [
+      ...['x', 'y', 'z'].flatMap((text, at) =>
+        asks(at + 1, 'a', 'b', 'put', text, 'busy').map(one => (one.kind === 'answer' ? { ...one, kind: 'failure' } : one))
+      ),
+      ...ending
+    ],
+    ['a>b put x', 'b>a put error busy', 'fold put,4', ...ended]
+  ],
+  ['a type can be hidden', [...beats(10, 5), tells(15, 'b', 'c', 'hi')], ['b>c hi'], { hiddenTypes: new Set(['beat']) }],
+  ['the diagram ends at the displayed time', [tells(1, 'a', 'b', 'one'), tells(9, 'a', 'b', 'two')], ['a>b one'], { untilUs: 5 * ms }],
+  [
+    'a cut that expires is shown',
+    [
+      { what: 'network', atUs: 1, cuts: ['a>b', 'b>a'], slowMs: {} },
+      { what: 'network', atUs: 9, cuts: [], slowMs: {} }
+    ],
+    ['The link a–b works again']
+  ]
+]
+
+for (const [title, records, lines, options] of cases)
+  t.test(title, async t => t.strictSame(diagramOf(records, options).rows.map(lineOf), lines))
+
+t.test('only the messages that happened before the violation are shown', async t => {
+  const records = [
+    tells(1, 'd', 'c', 'first'),
+    tells(2, 'c', 'b', 'second'),
+    tells(3, 'd', 'c', 'late'),
+    tells(4, 'e', 'a', 'missed', { isLost: true }),
+    tells(5, 'b', 'a', 'third'),
+    shows(6, 'a', { n: 1 }),
+    tells(7, 'a', 'b', 'after')
+  ]
+  const causes = ['d>c first', 'c>b second', 'e>a(lost) missed', 'b>a third', 'a changes n:undefined>1']
+  const diagram = diagramOf([...records, fails(6, 'a/x  n=1')])
+  t.strictSame(diagram.rows.map(lineOf), causes)
+  t.hasStrict(diagram, { unrelated: 1, lanes: ['a/x', 'b/x', 'c/x', 'd/x', 'e/x'], verdict: { atUs: 6 * ms }, hasEarlier: false })
+  t.equal(diagramOf([...records, fails(6, 'a/x  n=1')], { showsUnrelated: true }).rows.length, causes.length + 1)
+  t.equal(diagramOf([...records, fails(6, 'a/x  n=1', 'eventually: it holds')]).unrelated, 0, 'any actor may prevent progress')
+  t.equal(diagramOf([...records, shows(4, 'c', { n: 1 }), fails(6, 'a/x  n=1\nc/x  n=1')]).unrelated, 0, 'each listed actor counts')
+})
+
+t.test('a change of a long value shows only the changed part', async t => {
+  const entries = (...terms: number[]): string => JSON.stringify(terms.map(term => ({ term })))
+  const long = 'x'.repeat(40)
+  const rows = [
+    [1, 1, []],
+    ['[1]', '[1,2]', [['v', '[1]', '[1,2]']]],
+    [entries(1, 1, 2), entries(1, 1, 2, 3), [['v[3]', undefined, '{"term":3}']]],
+    [entries(1, 1, 2, 2), entries(1, 1, 3), [['v[2…3]', '{"term":2}, {"term":2}', '{"term":3}']]],
+    [JSON.stringify({ long, n2: 1 }), JSON.stringify({ long, n2: 2 }), [['v.n2', '1', '2']]],
+    [`${long}a${long}`, `${long}b${long}`, [['v', '…xxxxxxxxaxxxxxxxx…', '…xxxxxxxxbxxxxxxxx…']]],
+    ['[not json', long + long, [['v', '[not json', `${'x'.repeat(59)}…`]]]
+  ] as const
+  for (const [before, after, changes] of rows) t.strictSame(factChanges({ v: before }, { v: after }).map(Object.values), changes)
+  t.strictSame(factChanges({}, { constructor: 1 }), [{ name: 'constructor', before: undefined, after: '1' }])
+})
+
+t.test('a run of 100,000 records is read only as far as the rows need', async t => {
+  const changes = Array.from({ length: 20_000 }, (_, n) => shows(10 * n + 5, 'a', { n }))
+  const chronicle = chronicleOf([...started, ...beats(0, 20_000), ...changes, fails(199_995, 'a/x')].sort((a, b) => a.atUs - b.atUs))
+  const startMs = performance.now()
+  const { rows, hasEarlier } = sequenceOf(chronicle, defaults)
+  const tookMs = performance.now() - startMs
+  t.ok(tookMs < 2_000, `${Math.round(tookMs)} ms`)
+  t.strictSame([rows.length, hasEarlier], [defaults.rowsMax, true])
+  t.strictSame(sequenceOf(chronicle, { ...defaults, rowsMax: 200 }).rows.slice(-defaults.rowsMax), rows, 'earlier rows are added above')
+})
+
+t.test('of 100,000 changes of state, only the last are compared', async t => {
+  let reads = 0
+  const changes = Array.from({ length: 100_000 }, (_, n) =>
+    shows(n + 1, 'a', {
+      get n() {
+        reads++
+        return n
+      }
+    })
+  )
+  const { rows, hasEarlier } = diagramOf(changes)
+  t.strictSame([rows.length, hasEarlier], [defaults.rowsMax, true])
+  t.ok(reads < 10 * defaults.rowsMax, `${reads} reads`)
+})

@@ -1,0 +1,256 @@
+// The stage at a moment, who leads it, what its cuts mean, and the line of time below it: tables.
+
+import t from 'tap'
+import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
+import {
+  acquaint,
+  currentAt,
+  duration,
+  isRemarkable,
+  leadersAt,
+  listed,
+  marksIn,
+  momentText,
+  podsInWords,
+  sentenceBeside,
+  snapped,
+  spoken,
+  stageAt,
+  windowWith
+} from '../../../lib/dashboard/views/index.js'
+import { cutsSentence } from '../../../lib/dashboard/views/story/cuts.js'
+import { counted } from '../../../lib/runtime/std/index.js'
+
+const actor = (atUs, address, facts = {}, more = {}) => {
+  const kind = address.split('/')[1]
+  return { what: 'actor', atUs, address, actor: kind, thread: address, state: 'running', reason: '', facts, ...more }
+}
+const store = (atUs, machine, role, term, more = {}) => actor(atUs, `${machine}/store`, { role, term }, more)
+const object = (key, kind, fields) => ({
+  what: 'object',
+  atUs: 5,
+  revision: 1,
+  key,
+  object: { apiVersion: 'v1', kind, metadata: { name: key.split('/').at(-1), ...fields.metadata }, ...fields }
+})
+const ready = status => [{ type: 'Ready', status }]
+const pod = (name, nodeName, fields = {}) =>
+  object(`pods/default/${name}`, 'Pod', { spec: { nodeName }, status: { phase: 'Running', conditions: ready('True') }, ...fields })
+const chronicleOf = (...records) => {
+  const chronicle = new Chronicle()
+  chronicle.add(records)
+  return chronicle
+}
+const network = (cuts, slowMs = {}) => ({ what: 'network', atUs: 5, cuts, slowMs })
+
+t.test('nodes whose kubelets run elsewhere are on the stage too', async t => {
+  const node = object('minions/guest', 'Node', { status: { conditions: ready('False') } })
+  const { control, workers } = stageAt(chronicleOf(store(1, 'control-0', 'leader', 1), node, pod('a', 'guest')), 9)
+  t.equal(control.length, 1)
+  t.hasStrict(workers, [{ name: 'guest', isElsewhere: true, troubles: ['NotReady'], pods: [{ state: 'ready' }] }])
+  const cut = stageAt(chronicleOf(store(1, 'control-0', 'leader', 1), node, network(['guest>control-0', 'control-0>guest'])), 9)
+  t.strictSame([cut.control[0].troubles, cut.workers[0].troubles], [[], ['cut off from the API', 'NotReady']])
+})
+
+t.test('a user’s controller stays on its machine while it is down', async t => {
+  const chronicle = chronicleOf(actor(1, 'controller-x/reconciler', {}, { state: 'down', reason: 'killed' }))
+  t.hasStrict(stageAt(chronicle, 9).control, [{ name: 'controller-x', parts: [{ name: 'reconciler', state: 'down' }] }])
+})
+
+t.test('machines, who is on them, and what is wrong', async t => {
+  const chronicle = chronicleOf(
+    actor(1, 'root/cluster'),
+    store(1, 'control-10', 'follower', 2),
+    store(1, 'control-2', 'leader', 2),
+    { ...actor(1, 'control-2/node-lifecycle-controller'), actor: 'controller' },
+    store(1, 'control-3', 'leader', 1, { state: 'paused' }),
+    actor(1, 'worker-1/kubelet'),
+    actor(1, 'worker-2/kubelet', {}, { state: 'down', reason: 'killed' }),
+    object('minions/worker-1', 'Node', { status: { conditions: ready('True') }, spec: { unschedulable: true } }),
+    object('minions/worker-2', 'Node', { status: { conditions: ready('Unknown') } }),
+    pod('a', 'worker-1'),
+    pod('b', 'worker-1', { metadata: { name: 'b', deletionTimestamp: 'now' } }),
+    pod('c', 'worker-1', { status: { phase: 'Pending' } }),
+    pod('d', 'worker-1', { status: { phase: 'Failed' } }),
+    pod('e', 'worker-1', { status: { phase: 'Succeeded' } }),
+    pod('f', undefined, { status: { phase: 'Pending' } }),
+    network(
+      ['control-2', 'control-3', 'worker-1', 'worker-2'].flatMap(other => [`control-10>${other}`, `${other}>control-10`]),
+      { 'control-2>worker-1': 200 }
+    )
+  )
+  const { control, workers, waiting } = stageAt(chronicle, 10)
+  t.strictSame(
+    control.map(({ name, state, controllers, troubles, parts }) => [
+      name,
+      state,
+      controllers.map(one => one.name),
+      troubles,
+      parts[0].leading
+    ]),
+    [
+      ['control-2', 'running', ['node-lifecycle-controller'], ['slow to worker-1: 200 ms'], 'leads'],
+      ['control-3', 'paused', [], [], 'believes'],
+      ['control-10', 'running', [], ['cut off'], 'no']
+    ],
+    'in the order of their numbers; an old leader that does not know of its successor only believes'
+  )
+  t.strictSame(
+    workers.map(({ name, state, troubles }) => [name, state, troubles]),
+    [
+      ['worker-1', 'running', ['slow to control-2: 200 ms', 'cordoned']],
+      ['worker-2', 'down', ['NotReady']]
+    ]
+  )
+  t.equal(podsInWords(workers[0].pods), '1 ready, 1 starting, 1 terminating, 1 failed', 'who has finished is not there')
+  t.equal(waiting.length, 1)
+  t.ok(workers.every(isRemarkable))
+  t.strictSame(stageAt(chronicle, 0).control, [], 'before they came, nobody is there')
+})
+
+t.test('if all links of a machine are slow it says so, and no other', async t => {
+  const others = ['b', 'c', 'd']
+  const slow = Object.fromEntries(
+    others.flatMap(other => [
+      [`a>${other}`, 201.4],
+      [`${other}>a`, 200]
+    ])
+  )
+  const chronicle = chronicleOf(...['a', ...others].map(name => store(1, name, 'follower', 1)), network([], { ...slow, 'b>c': 50 }))
+  t.strictSame(
+    stageAt(chronicle, 10).control.map(({ troubles }) => troubles),
+    [['slow: 200 ms'], ['slow to c: 50 ms'], ['slow to b: 50 ms'], []]
+  )
+})
+
+t.test('of two that say that they lead by a lease, who holds it does', async t => {
+  const lease = object('leases/kube-system/kube-scheduler', 'Lease', { spec: { holderIdentity: 'b/scheduler' } })
+  const chronicle = chronicleOf(actor(1, 'a/scheduler', { leader: true }), actor(1, 'b/scheduler', { leader: true }), lease)
+  t.strictSame(
+    [...leadersAt(chronicle, 10)],
+    [
+      ['a/scheduler', 'believes'],
+      ['b/scheduler', 'leads']
+    ]
+  )
+})
+
+t.test('what cuts mean', async t => {
+  const machines = ['a', 'b', 'c', 'd']
+  const apart = (ones, others) => ones.flatMap(one => others.flatMap(other => [`${one}>${other}`, `${other}>${one}`]))
+  const cases = [
+    [[], [], ''],
+    [[], apart(['a'], ['b', 'c', 'd']), 'a is cut off from all others'],
+    [[], apart(['a', 'b'], ['c', 'd']), 'c and d are cut off from the others'],
+    [[], ['a>b'], 'a can no longer reach b'],
+    [[], ['a>b', 'b>a'], 'a and b can no longer reach each other'],
+    [[], ['a>b', 'a>c'], 'a can no longer reach b and c'],
+    [[], ['a>b', 'c>d', 'd>c'], '2 links between machines are cut'],
+    [['a>b', 'c>d'], ['c>d'], 'a can reach b again'],
+    [['a>b'], [], 'All machines can reach each other again']
+  ]
+  for (const [before, now, sentence] of cases) t.equal(cutsSentence(before, now, machines), sentence)
+})
+
+t.test('the time that is shown holds the moment looked at, and moves only if it has to', async t => {
+  const known = { fromUs: 0, toUs: 1000 }
+  t.strictSame(windowWith(Number.POSITIVE_INFINITY, 5, known, undefined), known)
+  t.strictSame(windowWith(100, 1000, known, undefined), { fromUs: 900, toUs: 1000 }, 'at the end it follows')
+  const before = { fromUs: 300, toUs: 400 }
+  t.equal(windowWith(100, 350, known, before), before)
+  t.strictSame(windowWith(100, 700, known, before), { fromUs: 650, toUs: 750 })
+  t.strictSame(windowWith(100, 3, known, before), { fromUs: 0, toUs: 100 })
+})
+
+t.test('from event to event, and their marks', async t => {
+  const sentence = (atUs, tone) => ({ atUs, tone, text: '', after: '', sinceUs: undefined, subject: '' })
+  const told = [sentence(10, 'plain'), sentence(20, 'harm'), sentence(20, 'lead'), sentence(40, 'harm')]
+  t.strictSame([sentenceBeside(told, 20, 1)?.atUs, sentenceBeside(told, 20, -1)?.atUs, sentenceBeside(told, 40, 1)], [40, 10, undefined])
+  t.equal(sentenceBeside([sentence(10, 'harm'), sentence(5000, 'broken')], 5009, -1)?.atUs, 10, 'not to what has only just happened')
+  t.strictSame([currentAt(told, 5), currentAt(told, 20), currentAt(told, 99)], [-1, 2, 3])
+  t.strictSame([snapped(told, 22, 3), snapped(told, 24, 3), snapped(told, 11, 3)], [20, 24, 11], 'near a mark one means it')
+  const marks = marksIn(told, { fromUs: 0, toUs: 40 })
+  t.equal(marks.harm, 'M0.5000 1v-1M1.0000 1v-1')
+  t.equal(marksIn(told, { fromUs: 0, toUs: 10 }).harm, '', 'what is not in it has none')
+})
+
+t.test('what is known of an actor', async t => {
+  const message = (id, from, to) => ({ what: 'message', atUs: 30, sentUs: 29, id, cause: 0, from, to, kind: 'tell', type: '', text: '' })
+  const chronicle = chronicleOf(
+    store(1, 'a', 'follower', 1),
+    store(10, 'a', 'follower', 1, { state: 'down', reason: 'killed' }),
+    store(20, 'a', 'follower', 2),
+    store(25, 'a', 'leader', 3),
+    { what: 'note', atUs: 26, address: 'a/store', event: 'became leader', fields: { term: 3 } },
+    message(1, 'a/store', 'b/store'),
+    message(2, 'b/store', 'a/store'),
+    message(3, 'a/store', 'b/store')
+  )
+  const known = acquaint(chronicle, 'a/store', 40, 100)
+  t.hasStrict(known, {
+    sinceUs: 20,
+    restarts: 1,
+    partners: [{ address: 'b/store', sent: 2, received: 1 }],
+    notes: [{ event: 'became leader' }]
+  })
+  t.match(acquaint(chronicle, 'a/store', 15, 100), { sinceUs: 10, restarts: 0, record: { reason: 'killed' }, notes: { length: 0 } })
+  t.equal(acquaint(chronicle, 'x/store', 40, 100), undefined)
+})
+
+t.test('words', async t => {
+  t.strictSame(
+    [
+      momentText(4_006_000),
+      momentText(4_006_123, 10_000),
+      momentText(63_041_104, 60_000_000),
+      momentText(754_006_000),
+      momentText(7_384_500_000)
+    ],
+    ['4.006 s', '4.006123 s', '63.0 s', '12:34.006', '2:03:04.500']
+  )
+  t.strictSame([1, 999, 6000, 6400, 41_000, 1_200_000, 90_000_000, 120_000_000].map(duration), [
+    '1 µs',
+    '999 µs',
+    '6 ms',
+    '6.4 ms',
+    '41 ms',
+    '1.2 s',
+    '1 min 30 s',
+    '2 min'
+  ])
+  t.strictSame([[], ['a'], ['a', 'b'], ['a', 'b', 'c', 'd'], ['a', 'b', 'c', 'd', 'e']].map(listed), [
+    '',
+    'a',
+    'a and b',
+    'a, b, c and d',
+    'a, b and 3 more'
+  ])
+  t.strictSame(
+    [spoken('control-0/store'), spoken('control-0'), counted(1, 'pod'), counted(0, 'pod')],
+    ["control-0's store", 'control-0', '1 pod', '0 pods']
+  )
+})
+
+t.test('each controller has its name; one that is down stands there while its manager misses it', async t => {
+  const own = (name: string, kind: string, state = 'running', facts = {}) => ({
+    ...actor(1, `control-0/${name}`, facts),
+    actor: kind,
+    state
+  })
+  const chronicle = chronicleOf(
+    own('controller-manager', 'controller-manager', 'running', { down: 'control-0/job-controller' }),
+    own('garbage-collector', 'controller', 'paused'),
+    own('deployment-controller', 'controller'),
+    own('ttl-controller', 'controller', 'down'),
+    own('web-1.nginx', 'container')
+  )
+  t.strictSame(
+    stageAt(chronicle, 10).control[0]?.controllers.map(({ name, state }) => `${name} ${state}`),
+    ['deployment-controller running', 'garbage-collector paused', 'job-controller down']
+  )
+})
+
+t.test('the DNS server is shown, but on no machine', async t => {
+  const { addOns, control } = stageAt(chronicleOf(actor(1, 'root/dns', {}, { state: 'paused' })), 9)
+  t.strictSame([addOns.map(({ name, state }) => `${name} ${state}`), control], [['dns paused'], []])
+})

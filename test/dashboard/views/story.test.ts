@@ -1,0 +1,320 @@
+// The story: what a cluster went through, as somebody would tell it. Tables of small chronicles, and a cluster that really plays.
+
+import t from 'tap'
+import { Chronicle } from '../../../lib/dashboard/cluster-history/index.js'
+import { Playground } from '../../../lib/dashboard/playground/index.js'
+import { problemsAt, Story } from '../../../lib/dashboard/views/index.js'
+import { cast, web } from '../playground/cast.js'
+
+const second = 1_000_000
+
+const actor = (atUs, address, more = {}) => {
+  const kind = address.split('/')[1]
+  return { what: 'actor', atUs, address, actor: kind, thread: address, state: 'running', reason: '', facts: {}, ...more }
+}
+const store = (atUs, machine, role, term, leader, more = {}) => actor(atUs, `${machine}/store`, { facts: { role, term, leader }, ...more })
+const deed = (atUs, deed, text, targets, isHarm = true) => ({ what: 'deed', atUs, deed, text, targets, isHarm })
+const network = (atUs, cuts) => ({ what: 'network', atUs, cuts, slowMs: {} })
+const wrote = atUs => ({
+  what: 'message',
+  atUs,
+  sentUs: atUs - 1,
+  id: atUs,
+  cause: 0,
+  from: 'c/store',
+  to: 'a/apiserver',
+  kind: 'answer',
+  type: '',
+  text: 'succeeded true, revision 2'
+})
+const object = (atUs, key, kind, fields) => ({
+  what: 'object',
+  atUs,
+  revision: atUs,
+  key,
+  object: { apiVersion: 'v1', kind, ...fields, metadata: { name: key.split('/').at(-1), ...fields.metadata } }
+})
+const node = (atUs, name, isReady) =>
+  object(atUs, `minions/${name}`, 'Node', { status: { conditions: [{ type: 'Ready', status: isReady ? 'True' : 'Unknown' }] } })
+const deployment = (atUs, replicas, ready, generation = 1) =>
+  object(atUs, 'deployments/default/web', 'Deployment', {
+    metadata: { generation },
+    spec: { replicas },
+    status: { observedGeneration: generation, replicas: ready, updatedReplicas: ready, readyReplicas: ready }
+  })
+const both = (one, others) => others.flatMap(other => [`${one}>${other}`, `${other}>${one}`])
+
+const stores = [
+  store(1, 'a', 'leader', 1, 'a/store'),
+  store(2, 'b', 'follower', 1, 'a/store'),
+  store(3, 'c', 'follower', 1, 'a/store'),
+  wrote(10)
+]
+const begun = ['3 stores start', "a's store becomes leader in term 1", 'The store accepts its first write']
+
+function told(records, truncatedUs) {
+  const chronicle = new Chronicle()
+  const story = new Story(chronicle)
+  for (const record of records) {
+    chronicle.add([record])
+    story.add([record])
+  }
+  if (truncatedUs !== undefined) {
+    chronicle.truncate(truncatedUs)
+    story.truncate(truncatedUs)
+  }
+  return story.sentences().map(({ text, after }) => (after === '' ? text : `${text} · ${after}`))
+}
+
+const cases = {
+  'nothing happens': [[], []],
+  'a leader whom no majority answers': [
+    [...stores, store(second, 'a', 'follower', 1, ''), store(second + 200_000, 'b', 'leader', 2, 'b/store')],
+    [...begun, "a's store steps down as leader", "b's store becomes leader in term 2 · 200 ms after its predecessor stepped down"]
+  ],
+  'a leader that is only slow': [
+    [...stores, store(second, 'b', 'follower', 1, ''), store(second + 200_000, 'b', 'leader', 2, 'b/store')],
+    [...begun, "b's store loses its leader", "b's store becomes leader in term 2 · 200 ms after its predecessor went silent"]
+  ],
+  'stores begin': [stores, begun],
+  'a user’s controller dies, comes back and is removed': [
+    [
+      actor(1, 'controller-x/reconciler'),
+      actor(second, 'controller-x/reconciler', { state: 'down', reason: 'killed' }),
+      actor(2 * second, 'controller-x/reconciler'),
+      actor(3 * second, 'controller-x/reconciler', { state: 'down', reason: 'it was removed from the cluster' })
+    ],
+    ["controller-x's reconciler dies: killed", "controller-x's reconciler is running again · 1 s after it died"]
+  ],
+  'the leader loses its power': [
+    [
+      ...stores,
+      deed(1000, 'kill', 'You cut the power of a', ['a']),
+      store(1000, 'a', 'leader', 1, 'a/store', { state: 'down', reason: 'power lost' }),
+      store(2000, 'b', 'follower', 1, ''),
+      store(2100, 'c', 'follower', 1, ''),
+      store(7000, 'c', 'leader', 2, 'c/store'),
+      wrote(10_000),
+      wrote(11_000),
+      store(second, 'a', 'follower', 2, 'c/store')
+    ],
+    [
+      ...begun,
+      'You cut the power of a, whose store is the leader',
+      '2 stores lose their leader · 1 ms after it died',
+      "c's store becomes leader in term 2 · 6 ms after its predecessor died",
+      'The store accepts writes again · 9 ms after its leader died',
+      "a's store is running again · 999 ms after it died",
+      'Everything is healthy again · after 999 ms'
+    ]
+  ],
+  'somebody pauses, and nobody notices': [
+    [
+      ...stores,
+      deed(1000, 'pauseActor', 'b/store is paused', ['b/store']),
+      store(1000, 'b', 'follower', 1, 'a/store', { state: 'paused' }),
+      deed(2000, 'resumeActor', 'b/store goes on', ['b/store'], false),
+      store(2000, 'b', 'follower', 1, 'a/store')
+    ],
+    [...begun, "b's store is paused", "b's store goes on"]
+  ],
+  'somebody dies by itself': [
+    [...stores, store(1000, 'b', 'follower', 1, 'a/store', { state: 'down', reason: 'out of memory' })],
+    [...begun, "b's store dies: out of memory"]
+  ],
+  'a deployment': [
+    [deployment(1000, 3, 0), deployment(2000, 3, 1), deployment(41_000, 3, 3), deployment(50_000, 2, 3, 2), deployment(52_000, 2, 2, 2)],
+    [
+      'Deployment web requests 3 pods',
+      'web has all 3 pods ready · 40 ms after it was created',
+      'web is scaled from 3 to 2 pods',
+      'web has all 2 pods ready · 2 ms after it was scaled'
+    ]
+  ],
+  'two pods of their own': [
+    [1000, 2000, 3000 + 2 * second].flatMap((atUs, turn) =>
+      ['a', 'b'].map(name =>
+        object(atUs, `pods/default/${name}`, 'Pod', {
+          spec: { nodeName: 'w' },
+          status: { phase: 'Running', conditions: [{ type: 'Ready', status: turn === 1 ? 'True' : 'False' }] }
+        })
+      )
+    ),
+    ['a and b are requested', 'Pod b is ready · 1 ms after it was created', 'a and b are not ready']
+  ],
+  'a worker is lost': [
+    [
+      actor(1, 'w/kubelet'),
+      node(2, 'w', true),
+      deployment(3, 2, 0),
+      deployment(4, 2, 2),
+      deed(second, 'kill', 'You cut the power of w', ['w']),
+      actor(second, 'w/kubelet', { state: 'down', reason: 'power lost' }),
+      node(41 * second, 'w', false),
+      deployment(41 * second, 2, 1),
+      deployment(41 * second + 1, 2, 0),
+      deployment(90 * second, 2, 2)
+    ],
+    [
+      "w's kubelet starts",
+      'w joins',
+      'Deployment web requests 2 pods',
+      'web has all 2 pods ready · 1 µs after it was created',
+      'You cut the power of w',
+      'w is NotReady · 40 s after it died',
+      'web has 0 of 2 pods ready',
+      'web has all 2 pods ready again · 49 s after it lost a pod'
+    ]
+  ],
+  'the network falls apart, one way after the other': [
+    [
+      ...stores,
+      ...both('a', ['b', 'c']).flatMap((way, at, ways) => [
+        deed(1000, 'cutWay', way.replace('>', ' can no longer reach '), [way[0]]),
+        network(1000, ways.slice(0, at + 1))
+      ]),
+      network(2000, [])
+    ],
+    [...begun, 'a is cut off from all others', 'All machines can reach each other again']
+  ],
+  'a leader that only the other stores cannot reach': [
+    [
+      ...stores,
+      actor(20, 'w/kubelet'),
+      deed(1000, 'cut', 'You cut the link between a and b', ['a', 'b']),
+      network(1000, both('a', ['b'])),
+      network(2000, both('a', ['b', 'c'])),
+      store(302_000, 'b', 'leader', 2, 'b/store')
+    ],
+    [
+      ...begun,
+      "w's kubelet starts",
+      'You cut the link between a, whose store is the leader, and b',
+      "b's store becomes leader in term 2 · 300 ms after its predecessor was cut off"
+    ]
+  ],
+  'a cluster that runs tells of a deed when it is done': [
+    [
+      ...stores,
+      store(1000, 'a', 'leader', 1, 'a/store', { state: 'down', reason: 'killed' }),
+      deed(31_000, 'kill', 'You kill a/store', ['a/store']),
+      network(second, ['a>b', 'b>a']),
+      deed(second + 9000, 'cut', 'You cut the link between a and b', ['a', 'b'])
+    ],
+    [...begun, "You kill a's store, which is the leader", 'You cut the link between a and b']
+  ],
+  'two deeds soon after each other': [
+    [
+      ...stores,
+      deed(1000, 'crashActor', 'b/store is killed', ['b/store']),
+      store(1000, 'b', 'follower', 1, 'a/store', { state: 'down', reason: 'killed' }),
+      store(20_000, 'b', 'follower', 1, 'a/store'),
+      deed(100_000, 'pauseActor', 'b/store is paused', ['b/store'])
+    ],
+    [...begun, "b's store is killed", "b's store is running again · 19 ms after it died", "b's store is paused"]
+  ],
+  'who fell together comes back in one sentence, others in their own': [
+    [
+      ...['a/apiserver', 'a/kubelet'].map(address => actor(1, address)),
+      deed(second, 'crashMachine', 'a crashes', ['a']),
+      ...['a/apiserver', 'a/kubelet'].map(address => actor(second, address, { state: 'down' })),
+      ...['a/apiserver', 'a/kubelet'].map(address => actor(2 * second, address)),
+      deed(2.5 * second, 'crashActor', 'a/kubelet is killed', ['a/kubelet']),
+      actor(2.5 * second, 'a/kubelet', { state: 'down' }),
+      actor(2.6 * second, 'a/kubelet')
+    ],
+    [
+      "a's apiserver starts",
+      "a's kubelet starts",
+      'a crashes',
+      'a is running apiserver and kubelet again · 1 s after it died',
+      "a's kubelet is killed",
+      "a's kubelet is running again · 100 ms after it died"
+    ]
+  ],
+  'what was said while nobody looked is not known': [
+    [...stores.slice(0, 3), deployment(1000, 0, 0), wrote(14 * second)],
+    [...begun.slice(0, 2), 'Deployment web requests 0 pods']
+  ],
+  'many alike things at once': [
+    ['a', 'b', 'c'].map(name => deed(5, 'fullDisk', `the disk of ${name} is full`, [name])),
+    ['The disk of c is full, and 2 more like it']
+  ],
+  'a promise is broken': [
+    [{ what: 'verdict', atUs: 5, guarantee: 'a read sees what was written', excerpt: '' }],
+    ['Violation: a read sees what was written']
+  ],
+  'texts of others stay as they are': [[deed(5, 'kill', 'You kill <b>x</b>', ['<b>x</b>'])], ['You kill <b>x</b>']]
+}
+
+for (const [name, [records, expected]] of Object.entries(cases)) t.test(name, async t => t.strictSame(told(records), expected))
+
+t.test('what is taken back is not told, and what comes instead is', async t => {
+  const [records] = cases['the leader loses its power']
+  t.strictSame(told(records, 500), begun)
+  t.equal(told(records, 7000).at(-1), "c's store becomes leader in term 2 · 6 ms after its predecessor died")
+})
+
+t.test('a cluster that plays: an election, a deployment, a node that is lost', async t => {
+  const chronicle = new Chronicle()
+  const story = new Story(chronicle)
+  const record = told => {
+    chronicle.add([told])
+    story.add([told])
+  }
+  const script = [
+    { atUs: 2 * second, deed: { action: 'apply', text: web } },
+    { atUs: 5 * second, deed: { action: 'kill', targets: ['control-0'], power: true } },
+    { atUs: 15 * second, deed: { action: 'kill', targets: ['worker-1'], stayDown: true } },
+    { atUs: 25 * second, deed: { action: 'resume', targets: ['worker-1'] } }
+  ]
+  new Playground({ cast, seed: 7, script, record }).run(35 * second)
+  const texts = story.sentences().map(({ text, after }) => `${text} ${after}`)
+  const expected = [
+    /^3 stores start/,
+    /store becomes leader in term 1/,
+    /^You apply objects/,
+    /^Deployment web requests 4 pods/,
+    /^web has all 4 pods ready [\d.]+ ms after it was created/,
+    /^You cut the power of control-0/,
+    /becomes leader in term [2-9] .* ms after its predecessor died/, // Votes may split first, as chance has it.
+    /^control-0 .*again .* after it died/,
+    /^The store accepts writes again/,
+    /^You kill worker-1/,
+    /^worker-1 is NotReady .* after it died/,
+    /^web has \d of 4 pods ready/,
+    /^You resume worker-1/,
+    /^worker-1 is Ready again/,
+    /^Everything is healthy again/
+  ]
+  let from = 0
+  for (const sentence of expected) {
+    const at = texts.findIndex((text, index) => index >= from && sentence.test(text))
+    t.ok(at >= 0, `${sentence} is told, in its turn`, { texts })
+    from = Math.max(from, at)
+  }
+  t.ok(texts.length < 40, 'and not much more')
+})
+
+t.test('nobody says that everything is as asked for while something is not', async t => {
+  const chronicle = new Chronicle()
+  const story = new Story(chronicle)
+  const record = told => {
+    chronicle.add([told])
+    story.add([told])
+  }
+  const script = [
+    { atUs: 2 * second, deed: { action: 'apply', text: web.replace('containers:', 'nodeSelector: {some: where}\n      containers:') } },
+    { atUs: 3 * second, deed: { action: 'kill', targets: ['control-0/store'] } },
+    { atUs: 6 * second, deed: { action: 'remove', key: 'deployments/default/web' } }
+  ]
+  const playground = new Playground({ cast, seed: 7, script, record })
+  const saidUs = () => story.sentences().flatMap(({ text, atUs }) => (text.startsWith('Everything is') ? [atUs] : []))
+  playground.run(5.9 * second)
+  t.match(problemsAt(chronicle, 5.9 * second)[0].text, /^Deployment default\/web: Pod web-\S+ has no node$/)
+  t.strictSame(saidUs(), [])
+  playground.run(12 * second)
+  const [atUs] = saidUs()
+  t.ok(atUs > 6 * second)
+  t.strictSame(problemsAt(chronicle, atUs), [])
+})

@@ -1,0 +1,55 @@
+// Waits: where the time of a request went.
+
+import t from 'tap'
+import { waitsOf } from '../../../lib/dashboard/views/index.js'
+import type { MessageRecord, TraceRecord } from '../../../lib/runtime/trace/index.js'
+import { chronicleOf, message } from './records.js'
+
+const api = 'c0/apiserver'
+const store = 'c0/store'
+const follower = 'c1/store'
+
+/** Sent and handled then, because of that one. */
+const said = (sentUs: number, atUs: number, from: string, to: string, kind: string, cause?: MessageRecord, type = ''): MessageRecord =>
+  message(atUs, from, to, kind, '', { sentUs, type, cause: cause?.id ?? 0 })
+
+/** A name that several machines have is told with its machine. */
+const runs = (address: string): TraceRecord => {
+  const parts = { address, actor: 'store', thread: address, state: 'running', reason: '', facts: {} } as const
+  return { what: 'actor', atUs: 0, ...parts }
+}
+
+t.test('an answer waits for all that it came of, and for nothing else', t => {
+  const request = said(0, 100, 'c0/scheduler', api, 'ask', undefined, 'request')
+  const txn = said(150, 400, api, store, 'ask', request, 'txn')
+  const append = said(420, 500, store, follower, 'tell', txn, 'raft')
+  const late = said(420, 510, store, 'c2/store', 'tell', txn, 'raft')
+  const appended = said(1_500, 1_600, follower, store, 'tell', append, 'raft')
+  const done = said(1_600, 1_700, store, api, 'answer', txn)
+  const answer = said(1_750, 2_000, api, 'c0/scheduler', 'answer', request)
+  const tooLate = said(5_000, 5_100, 'c2/store', store, 'tell', late, 'raft')
+  const chronicle = chronicleOf([runs(store), runs(follower), request, txn, append, late, appended, done, answer, tooLate])
+  t.strictSame(waitsOf(chronicle, request), {
+    tookUs: 2_000,
+    waits: [
+      { text: 'c1/store', us: 1_000 },
+      { text: 'waiting for c0/store', us: 350 },
+      { text: 'on the way back', us: 250 },
+      { text: 'waiting for apiserver', us: 200 },
+      { text: 'apiserver', us: 100 },
+      { text: 'waiting for c1/store', us: 80 }
+    ]
+  })
+  t.equal(waitsOf(chronicle, append), undefined, 'who tells waits for no answer')
+  t.equal(waitsOf(chronicleOf([request, txn]), request), undefined)
+  t.end()
+})
+
+t.test('a client over HTTPS', t => {
+  const port = `${api}:http`
+  const request = message(10, port, api, 'tell', 'GET /api/v1/pods by kubectl (7)', { type: 'httpRequest' })
+  const other = message(20, api, port, 'tell', 'id 71, status 200', { type: 'respond', cause: request.id })
+  const answer = message(50, api, port, 'tell', 'id 7, status 200', { type: 'respond', cause: request.id })
+  t.strictSame(waitsOf(chronicleOf([request, other, answer]), request), { tookUs: 40, waits: [{ text: 'apiserver', us: 40 }] })
+  t.end()
+})

@@ -1,0 +1,84 @@
+// Tests the edits that a schema suggests, and the cuts that shrink a finding.
+
+import t from 'tap'
+import { cutsOf, edited, editsOf, mergePatchOf, pathText, withoutCuts } from '../../lib/explore/analysis/index.js'
+import { applyMergePatch } from '../../lib/kubernetes/object/index.js'
+
+const [string, integer, boolean] = ['string', 'integer', 'boolean'].map(type => ({ type }))
+const object = (properties: object, ...required: string[]) => ({ type: 'object', properties, required })
+const list = (items: object) => ({ type: 'array', items })
+const textMap = { type: 'object', additionalProperties: string }
+const sampleOf = (spec: object): any => ({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'web' }, spec })
+const rootOf = (spec: object): any => object({ metadata: object({ name: string }), spec, status: object({ ready: boolean }) }, 'spec')
+
+/** Each edit with its first value. */
+const editsFor = (properties: object, spec = {}): string[] =>
+  editsOf(sampleOf(spec), rootOf(object(properties))).map(
+    ({ path, how, values }) => `${how} ${pathText(path.slice(1))} ${JSON.stringify(values[0])}`
+  )
+
+const table: [string, object, object, string[]][] = [
+  ['a boolean with a default', { on: { ...boolean, default: true } }, {}, ['set .on false']],
+  ['an enum', { mode: { ...string, enum: ['a', 'b'] } }, { mode: 'a' }, ['change .mode "b"', 'remove .mode undefined']],
+  ['a count', { replicas: integer }, { replicas: 3 }, ['change .replicas 4', 'remove .replicas undefined', 'zero .replicas 0']],
+  ['a count at its maximum', { replicas: { ...integer, minimum: 1, maximum: 3, default: 3 } }, {}, ['set .replicas 2']],
+  ['a count that must be large', { copies: { ...integer, minimum: 1_000 } }, {}, []],
+  ['a time that must be large', { timeoutMs: { ...integer, minimum: 1_000 } }, {}, ['set .timeoutMs 1000', 'change .timeoutMs 1000']],
+  [
+    'an image',
+    { image: string },
+    { image: 'registry.example.com:5000/web:1.9@sha256:0a' },
+    [
+      'change .image "registry.example.com:5000/web:1.10"',
+      'break .image "registry.example.com:5000/web:does-not-exist"',
+      'remove .image undefined'
+    ]
+  ],
+  ['a quantity', { storage: { ...string, default: '10Gi' } }, {}, ['set .storage "11Gi"', 'change .storage "11Gi"']],
+  [
+    'labels',
+    { labels: textMap },
+    { labels: { a: 'b' } },
+    ['change .labels {"a":"b","example.com/kabuki":"kabuki-a"}', 'remove .labels undefined']
+  ],
+  ['an optional object', { tls: object({ on: boolean }) }, {}, ['empty .tls {}', 'set .tls.on true']],
+  ['no types', { any: { type: 'object' }, other: {} }, { any: { a: 1 } }, []]
+]
+for (const [title, properties, spec, expected] of table) t.strictSame(editsFor(properties, spec), expected, title)
+
+t.test('known and shallow fields come first, and a few fields stand for a container', async t => {
+  const container = object({ name: string, image: string, terminationMessagePath: string, stdin: boolean, workingDir: string }, 'name')
+  const edits = editsFor({
+    deep: object({ on: boolean }),
+    sidecars: list(container),
+    resources: object({ limits: textMap, requests: textMap })
+  })
+  t.match(edits[0], /^set \.resources /)
+  t.match(edits[1], /^break \.resources .*"cpu":"100k"/)
+  t.ok(edits.includes('set .sidecars [{"name":"kabuki","image":"example.com/kabuki:1"}]'))
+  t.notMatch(edits.join(), /workingDir|stdin/)
+})
+
+t.test('a missing parent gets its required fields, and the sample stays as it was', async t => {
+  const root = rootOf(object({ users: list(object({ name: string, admin: boolean }, 'name')) }))
+  const sample = Object.freeze(sampleOf(Object.freeze({})))
+  t.strictSame(edited(sample, root, ['spec', 'users', 0, 'admin'], true), sampleOf({ users: [{ name: 'kabuki-a', admin: true }] }))
+})
+
+t.test('the merge patch leads from one version to the other', async t => {
+  const versions = [{}, { a: { b: 1 } }, { a: { c: [1, 2] }, constructor: 'x' }, { a: {} }, { a: 0 }].map(sampleOf)
+  for (const from of versions)
+    for (const to of versions) t.strictSame((applyMergePatch(from, mergePatchOf(from, to) as any) as any).value, to)
+  t.strictSame((mergePatchOf(versions[1], versions[0]) as any).spec, { a: null })
+})
+
+t.test('cuts keep the difference, required fields and the first item', async t => {
+  const root = rootOf(object({ size: integer, users: list(object({ name: string })) }, 'size', 'users'))
+  const spec = { size: 1, note: 'long text', users: [{ name: 'a', admin: true }, { name: 'b' }, { name: 'c' }], tls: { on: true, ca: 'x' } }
+  const versions = [sampleOf(spec), sampleOf({ ...spec, tls: { on: false, ca: 'x' } })] as const
+  const small = { size: 1, users: [{ name: 'a' }] }
+  t.strictSame(
+    withoutCuts(versions, cutsOf(versions, root)),
+    [true, false].map(on => sampleOf({ ...small, tls: { on } }))
+  )
+})

@@ -1,0 +1,126 @@
+import t from 'tap'
+import { learn, outlineOf, plainName, plansOf, type Run } from '../../lib/explore/analysis/index.js'
+import { Script } from './scripted-run.js'
+
+const seen = { watched: ['widgets', 'secrets', 'configmaps'], listedAtAnyVersion: ['widgets'] }
+
+/** An operator with a finalizer or without, which makes a ConfigMap and a Secret whose name is by chance. */
+function played({ hasFinalizer = false, isSlow = false } = {}): Run {
+  const script = new Script()
+  const { user, operator, kubernetes } = script
+  const make = () => {
+    const secret = `Secret key-${script.word()}`
+    user.put('Widget web')
+    operator.put(secret, { metadata: { generateName: 'key-' } })
+    operator.put('ConfigMap web', { data: { size: '0' } })
+    operator.put('ConfigMap web', { data: { size: '1' } })
+    return secret
+  }
+  script.step('start', seen)
+  script.step('create', seen)
+  const secret = make()
+  if (isSlow) operator.put('ConfigMap web', { data: { size: '1' } })
+  script.step('grow', seen)
+  user.put('Widget web', { spec: { size: 2 } })
+  operator.put('ConfigMap web', { data: { size: '2' } })
+  script.step('delete', seen)
+  if (hasFinalizer) user.put('Widget web', { metadata: { deletionTimestamp: script.time() } })
+  ;(hasFinalizer ? operator : user).remove('Widget web')
+  for (const key of [secret, 'ConfigMap web']) kubernetes.remove(key)
+  script.step('again', seen)
+  make()
+  const run = script.run()
+  // Whoever writes Widgets and is not the operator applies the steps.
+  for (const entry of run.history as any[])
+    if (entry.resource === 'widgets' && entry.user === undefined)
+      Object.assign(entry, { user: 'kubernetes-admin' }, run.steps[3]?.changes[0]?.revision === entry.revision && { verb: 'delete' })
+  return run
+}
+
+function planned(runs: Run[]) {
+  const { reference } = learn(runs)
+  if (reference === undefined) throw new Error('the runs do not agree')
+  return plansOf(outlineOf(reference.runs, (run, name) => plainName(reference, run, name)))
+}
+
+const idsOf = (runs: Run[], kind: string) => planned(runs).flatMap(plan => (plan.kind === kind ? [plan.id] : []))
+const three = (options = {}) => [played(options), played(options), played(options)]
+
+t.test('a write is named by its meaning, and planned once if all references have it', async t => {
+  const ids = [
+    'kill:create:create:secrets:key-_:1',
+    'kill:create:create:configmaps:web:1',
+    'kill:create:update:configmaps:web:1',
+    'kill:grow:update:configmaps:web:1'
+  ]
+  t.strictSame(idsOf(three(), 'kill'), ids)
+  t.strictSame(idsOf([played({ isSlow: true }), played(), played()], 'kill'), ids, 'a write of one run alone would not fire')
+  const [first] = planned(three())
+  t.strictSame(first?.write, { verb: 'create', resource: 'secrets', namespace: 'default', name: 'key-*', nth: 1 })
+})
+
+t.test('ids are unique, safe in a shell, and the same each time', async t => {
+  const ids = planned(three()).map(({ id }) => id)
+  t.equal(new Set(ids).size, ids.length)
+  t.match(ids.join(''), /^[\w:.+-]+$/)
+  t.strictSame(
+    planned(three()).map(({ id }) => id),
+    ids
+  )
+})
+
+t.test('the first plans are each of another kind', async t => {
+  const kinds = planned(three()).map(({ kind }) => kind)
+  t.strictSame(kinds.slice(0, 9), ['kill', 'old-list', 'lose', 'lose-late', 'late', 'gap', 'break', 'down', 'restart'])
+})
+
+t.test('only faults that a real cluster can show are planned', async t => {
+  const skipping = (runs: Run[]) => planned(runs).flatMap(({ id, skips }) => (skips ? [id] : []))
+  t.strictSame(skipping(three()), ['gap:delete:and:again', 'down:delete:and:again'])
+  t.strictSame(skipping(three({ hasFinalizer: true })), [], 'a finalizer holds a deletion until the operator has seen it')
+  const resources = planned(three()).flatMap(({ kind, resource }) => (kind === 'old-list' ? [resource] : []))
+  t.strictSame([...new Set(resources)], ['widgets'], 'a consistent list is never old')
+  t.strictSame(idsOf(three(), 'leader'), [], 'without a lease there is no leader')
+})
+
+t.test('an answer is lost behind a lagging watch only for a watched kind, and generated names come first', async t => {
+  const ids = idsOf(three(), 'lose-late')
+  t.strictSame([ids[0], ids.length], ['lose-late:create:create:secrets:key-_:1', 4])
+  const runs = three()
+  for (const step of runs.flatMap(({ steps }) => steps)) Object.assign(step, { watched: ['widgets'] })
+  t.strictSame(idsOf(runs, 'lose-late'), [])
+})
+
+t.test('only an update, or a patch with a resource version, can conflict', async t => {
+  const withPatch = (more = {}) =>
+    three().map(run => {
+      Object.assign(run.steps[2].requests[0], { verb: 'patch', ...more })
+      return run
+    })
+  const update = 'conflict:create:update:configmaps:web:1'
+  t.strictSame(idsOf(withPatch(), 'conflict'), [update])
+  t.strictSame(idsOf(withPatch({ versioned: true }), 'conflict'), [update, 'conflict:grow:patch:configmaps:web:1'])
+})
+
+t.test('the first reads of an object fail, and the first after it was written', async t => {
+  const runs = three().map(run => {
+    const [write] = run.steps[2].requests
+    const reads = [-4, -3, -2, 1, 2].map(offset => ({ ...write, verb: 'get', sequence: write.sequence + offset }))
+    Object.assign(run.steps[2], { reads: [...reads, { ...reads[0], verb: 'list', resource: 'secrets', name: '' }] })
+    return run
+  })
+  const get = 'read:grow:get:configmaps:web'
+  t.strictSame(idsOf(runs, 'read'), [`${get}:1`, `${get}:4`, 'read:grow:list:secrets:all:1', `${get}:2`])
+})
+
+t.test('an old list can show a deletion after the object was made again', async t => {
+  const plan = planned(three({ hasFinalizer: true })).find(({ id }) => id === 'old-list:again:widgets:in:delete')
+  t.hasStrict(plan, { step: 'again', asOf: { step: 'delete', moment: 'applied' } })
+})
+
+t.test('a run goes past its fault where memory can still be wrong', async t => {
+  const lastSteps = Object.fromEntries(planned(three()).map(({ id, lastStep }) => [id, lastStep]))
+  t.equal(lastSteps['kill:create:create:configmaps:web:1'], undefined)
+  t.equal(lastSteps['lose:create:create:configmaps:web:1'], 'grow')
+  t.equal(lastSteps['restart:create'], 'delete')
+})

@@ -1,0 +1,83 @@
+// A bug in a loop affects whichever object the fault hits. That must be one finding, while two bugs must stay two.
+
+import t from 'tap'
+import { fold, learn, type Reference, type Run } from '../../lib/explore/analysis/index.js'
+import { Script } from './scripted-run.js'
+
+type Children = Record<string, object>
+/** What goes wrong, and for which child. */
+type Flaw = `${'missing' | 'left' | 'wrong-x' | 'wrong-y'} ${string}`
+
+const spec = { users: ['alice', 'bob'], queues: [{ name: 'in' }, { name: 'out' }], mode: 'tls', store: 'key' }
+
+function played(children: Children, flaw?: Flaw): Run {
+  const s = new Script()
+  s.step('create')
+  if (flaw !== undefined && !flaw.startsWith('left')) s.fire()
+  for (const name of ['team-a', 'team-b']) s.user.put(`Namespace ${name}`, { metadata: { namespace: null } })
+  s.user.put('Widget web', { spec })
+  s.user.put('Widget team-b/shop', { spec })
+  for (const [key, data] of Object.entries(children)) {
+    const [x, y] = ['x', 'y'].map(field => (flaw === `wrong-${field} ${key}` ? btoa('wrong') : btoa('right')))
+    if (flaw !== `missing ${key}`) s.operator.put(key, { data: { x, y, ...data } })
+  }
+  s.step('delete')
+  if (flaw?.startsWith('left')) s.fire()
+  for (const key of Object.keys(children)) if (s.get(key) && flaw !== `left ${key}`) s.operator.remove(key)
+  return s.run(flaw && { id: flaw, kind: 'refuse', step: s.facts.fired.step })
+}
+
+/** For each finding, the flaws that it stands for. */
+function folded(flaws: readonly Flaw[], data: Children = {}): string[][] {
+  const children = { ...Object.fromEntries(flaws.map(flaw => [flaw.replace(/^\S+ /, ''), {}])), ...data }
+  const reference = learn([played(children), played(children), played(children)]).reference as Reference
+  const trials = flaws.map(flaw => ({ first: played(children, flaw), replays: [], controls: [] }))
+  return fold(reference, trials).map(({ plan, otherPlans }) => [plan.id, ...otherPlans])
+}
+
+const [a, b] = ['Secret team-a/copy', 'Secret team-b/copy']
+
+t.test('one finding', async t => {
+  const rows: [name: string, flaws: Flaw[], data?: Children][] = [
+    ['copies that are missing', [`missing ${a}`, `missing ${b}`, 'missing Secret copy']],
+    ['copies that are left over', [`left ${a}`, `left ${b}`]],
+    ['the same field of copies', [`wrong-x ${a}`, `wrong-x ${b}`]],
+    ['copies with values of their own', [`missing ${a}`, `missing ${b}`], { [a]: { z: 'MQ==' }, [b]: { z: 'Mg==' } }],
+    ['children of two objects in two namespaces', ['missing Secret web-conf', 'missing Secret team-b/shop-conf']],
+    ['a namespace that is named as the object', ['missing Secret web/web-conf', 'missing Secret team-a/web-conf']],
+    ['one for each item of a list', ['missing Secret web-alice', 'missing Secret web-bob']],
+    ['one for each named item', ['left ConfigMap in-queue', 'left ConfigMap out-queue']],
+    ['one for each namespace, named after it', ['missing Secret token-team-a', 'missing Secret token-team-b']],
+    ['names with colons', ['wrong-x ConfigMap team-a/web:reader', 'wrong-x ConfigMap team-b/web:reader']]
+  ]
+  for (const [name, flaws, data] of rows) t.strictSame(folded(flaws, data), [flaws], name)
+})
+
+t.test('two findings', async t => {
+  const rows: [name: string, flaws: Flaw[], data?: Children][] = [
+    ['one copy is missing, another left over', [`missing ${a}`, `left ${b}`]],
+    ['other fields of copies', [`wrong-x ${a}`, `wrong-y ${b}`]],
+    ['other kinds', [`missing ${a}`, 'missing ConfigMap team-b/copy']],
+    ['other names', [`missing ${a}`, 'missing Secret team-b/cert']],
+    ['one name, but other fields', [`missing ${a}`, `missing ${b}`], { [b]: { z: 'MQ==' } }],
+    ['words of the user that are in no list', ['missing Secret web-tls', 'missing Secret web-key']],
+    ['items of two lists', ['missing Secret web-alice', 'missing Secret web-in']],
+    ['an item, and a word of the operator', ['missing Secret web-alice', 'missing Secret web-admin']],
+    ['items, but other children of them', ['missing Secret alice-password', 'missing Secret bob-cert']],
+    ['items, but other fields', ['missing Secret web-alice', 'missing Secret web-bob'], { 'Secret web-bob': { z: 'MQ==' } }],
+    ['items that are only parts of words', ['missing Secret login', 'missing Secret logout']]
+  ]
+  for (const [name, flaws, data] of rows)
+    t.strictSame(
+      folded(flaws, data),
+      flaws.map(flaw => [flaw]),
+      name
+    )
+})
+
+t.test('two causes in two namespaces are two findings', async t => {
+  t.strictSame(folded([`missing ${a}`, `left ${a}`, `missing ${b}`, `left ${b}`]), [
+    [`missing ${a}`, `missing ${b}`],
+    [`left ${a}`, `left ${b}`]
+  ])
+})

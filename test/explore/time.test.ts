@@ -1,0 +1,83 @@
+// Tests the plans that need the cluster's clock, and what counts as wrong while time passes at rest.
+
+import t from 'tap'
+import {
+  alarmsOf,
+  firstMs,
+  learn,
+  outlineOf,
+  type Plan,
+  plansOf,
+  type Reference,
+  realTimeNotices
+} from '../../lib/explore/analysis/index.js'
+import { Script } from './scripted-run.js'
+
+function played(atRest?: (s: Script) => void, step = {}) {
+  const s = new Script()
+  s.step('start')
+  s.step('create', step)
+  s.user.put('Widget web')
+  s.operator.put('ConfigMap web', { data: { count: '0' } })
+  s.kubernetes.put('Pod web-0')
+  s.operator.put('Pod setup', { status: { phase: 'Succeeded' } })
+  s.operator.put('Job setup')
+  if (atRest === undefined) return s.run()
+  s.fire()
+  atRest(s)
+  return s.run({ kind: 'rest', step: 'create' })
+}
+
+const reference = learn([played(), played(), played()]).reference as Reference
+const writes = (times: number) => (s: Script) => {
+  for (let count = 1; count <= times; count++) s.operator.put('ConfigMap web', { data: { count: `${count}` } })
+}
+
+t.test('at rest, nothing may be written in a loop, restart or disappear', async t => {
+  const rows: [name: string, atRest: (s: Script) => void, title: string | undefined, step?: object][] = [
+    ['a loop', writes(11), 'ConfigMap default/web is written in a loop while nothing changes'],
+    ['a restart', s => s.kubernetes.replace('Pod web-0'), 'Pod default/web-0 restarts while nothing changes'],
+    ['a deletion', s => s.operator.remove('ConfigMap web'), 'ConfigMap default/web disappears while nothing changes'],
+    ['a few writes', writes(10), undefined],
+    ['a daily write for a month', writes(30), undefined, { ms: 30 * 86_400_000 }],
+    ['a backup', s => s.operator.put('Secret backup'), undefined],
+    ['finished work is cleaned up', s => ['Job setup', 'Pod setup'].map(s.operator.remove), undefined]
+  ]
+  for (const [name, atRest, title, step] of rows)
+    t.strictSame(
+      alarmsOf(reference, played(atRest, step)).map(alarm => [alarm.title, alarm.isNote]),
+      title === undefined ? [] : [[title, false]],
+      name
+    )
+})
+
+t.test('a loop that writes only a status is a note', async t => {
+  const run = played(writes(11))
+  for (const request of run.steps[1]?.requests.slice(-11) ?? []) Object.assign(request, { subresource: 'status' })
+  t.strictSame(
+    alarmsOf(reference, run).map(({ isNote }) => isNote),
+    [true]
+  )
+})
+
+t.test('an operator whose connection is silent may exit, but not panic', async t => {
+  const oraclesOf = (output: string) => {
+    const exits = [{ step: 'create', user: 'operator', code: 1, signal: null, output }]
+    const run = played(() => undefined)
+    return alarmsOf(reference, { ...run, exits, plan: { ...(run.plan as Plan), kind: 'silent' } }).map(({ oracle }) => oracle)
+  }
+  t.strictSame([oraclesOf('leader election lost'), oraclesOf('panic: nil map')], [[], ['crash']])
+})
+
+t.test('time passes only for an operator that follows the clock, and the report says so', async t => {
+  const following = reference.runs.map(run => ({ ...run, followsClock: true as const }))
+  const restsOf = (runs: Reference['runs']) => plansOf(outlineOf(runs, (_, name) => name)).filter(({ kind }) => kind === 'rest')
+  t.match(restsOf(following), [{ id: 'rest:create' }])
+  t.strictSame(restsOf(reference.runs), [])
+  t.match(realTimeNotices(reference.runs, undefined), [/keeps real time/])
+  t.strictSame([realTimeNotices(following, undefined), realTimeNotices(reference.runs, false)], [[], []])
+})
+
+t.test('a wait is skipped to its end and no further', async t => {
+  t.strictSame([firstMs(ms => ms >= 4_000, 65_000), firstMs(() => false, 65_000), firstMs(() => true, 65_000)], [4_000, 65_000, 1])
+})

@@ -1,0 +1,178 @@
+// Tests how an update is compared with a fresh start.
+
+import t from 'tap'
+import { alarmsOf, isOver, learn, verdictOf, wrongDifferences } from '../../lib/explore/analysis/index.js'
+import { Script } from './scripted-run.js'
+
+type Work = (script: Script) => unknown
+const steps = { update: 'update', undo: 'undo', fresh: 'create' }
+const nothing: Work = () => {}
+const put =
+  (key: string, patch = {}): Work =>
+  ({ operator }) =>
+    operator.put(key, patch)
+const both =
+  (...works: Work[]): Work =>
+  script =>
+    works.map(work => work(script))
+const status = (...conditions: object[]): Work => put('Widget web', { status: { conditions } })
+const pod = (ready: string, spec = {}): Work =>
+  put('Pod web-0', { spec, status: { phase: 'Running', conditions: [{ type: 'Ready', status: ready }] } })
+
+function created(size: string, work: Work): Script {
+  const script = new Script()
+  script.step('start')
+  script.step('create')
+  script.user.put('Widget web', { spec: { size } })
+  script.operator.put('Service web')
+  work(script)
+  return script
+}
+
+const { reference } = learn([1, 2, 3].map(() => created('small', nothing).run()))
+
+interface Story {
+  /** What the operator does for a new object with each spec. */
+  readonly a?: Work
+  readonly b?: Work
+  /** What it does on the way from A to B, and back. */
+  readonly update?: Work
+  readonly undo?: Work
+}
+
+function verdictFor({ a = nothing, b = nothing, update = nothing, undo = nothing }: Story, more = {}) {
+  const script = created('small', a)
+  for (const [name, size, work] of [['update', 'large', update] as const, ['undo', 'small', undo] as const]) {
+    script.step(name)
+    script.user.put('Widget web', { spec: { size } })
+    work(script)
+  }
+  const fresh = [created('large', b).run(), created('large', b).run()]
+  return verdictOf(reference, { ...steps, ...more }, { fresh, updated: script.run() })
+}
+
+const summary = (story: Story, more = {}): string[] =>
+  verdictFor(story, more).symptoms.map(({ id, excuse }) => `${excuse === undefined ? '' : 'note '}${id}`)
+
+const data = (value: string | null): Work => put('ConfigMap web', { data: { key: value } })
+const annotated = (value: unknown): Work => put('ConfigMap web', { metadata: { annotations: { mark: value } } })
+const claims = (size: string): Work => put('StatefulSet web', { spec: { volumeClaimTemplates: [{ size }] } })
+const running = (...images: string[]): Work => pod('True', { containers: images.map(image => ({ name: image[0], image })) })
+const broken = pod('False', { image: 'missing' })
+const refusal = { type: 'Applied', status: 'False', message: 'the size cannot be changed' }
+
+const stories: [string, Story, string[]][] = [
+  ['a right operator', { a: data('1'), b: data('2'), update: data('2'), undo: data('1') }, []],
+  ['an ignored update', { a: data('1'), b: data('2') }, ['not-applied:configmap:default/web:data.key']],
+  ['a field that stays', { a: data(null), b: data('2'), update: data('2') }, ['left-behind:configmap:default/web:data.key']],
+  ['a wrong value', { a: data('1'), b: data('2'), update: data('1,2') }, ['misapplied:configmap:default/web:data.key']],
+  ['an object that stays', { b: data('2'), update: data('2') }, ['left-behind:configmap:default/web']],
+  ['an object that is never created', { b: data('2') }, ['not-applied:configmap:default/web']],
+  [
+    'a status that stays',
+    { a: status({ type: 'Big', status: 'False' }), b: status({ type: 'Big', status: 'True' }) },
+    ['not-applied:widget:default/web:status.conditions.Big.status']
+  ],
+  ['a random value', { a: data('1'), b: script => data(script.word())(script), update: data('other'), undo: data('1') }, []],
+  ['the time of a restart', { a: annotated(null), b: annotated(null), update: script => annotated(script.time())(script) }, []],
+  ['a revision number', { a: annotated('1'), b: annotated('1'), update: annotated('2'), undo: annotated('3') }, []],
+  ['a condition that only an update sets', { update: status({ type: 'Updated', status: 'True' }) }, []],
+  [
+    'an annotation from the spec',
+    { a: annotated('small'), b: annotated('large') },
+    ['not-applied:configmap:default/web:metadata.annotations.mark']
+  ],
+  [
+    'an annotation of its own',
+    { a: annotated('x1'), b: annotated('x2') },
+    ['note not-applied:configmap:default/web:metadata.annotations.mark']
+  ],
+  ['an immutable field', { a: claims('1'), b: claims('2') }, ['note not-applied:statefulset:default/web:spec.volumeClaimTemplates.size']],
+  [
+    'a claim that is kept',
+    { b: put('PersistentVolumeClaim web'), update: put('PersistentVolumeClaim web') },
+    ['note left-behind:persistentvolumeclaim:default/web']
+  ],
+  ['an object of the update', { update: data('backup') }, ['note left-behind:configmap:default/web']],
+  ['a refusal in the status', { a: data('1'), b: data('2'), update: status(refusal) }, ['note not-applied:configmap:default/web:data.key']],
+  [
+    'a condition that says all is well',
+    { a: data('1'), b: data('2'), update: status({ type: 'Degraded', status: 'False' }) },
+    ['not-applied:configmap:default/web:data.key']
+  ],
+  [
+    'a spec that the operator rewrites',
+    { a: data('1'), b: data('2'), update: put('Widget web', { spec: { size: 'small' } }) },
+    ['note not-applied:widget:default/web:spec.size']
+  ],
+  ['another image', { a: running('a:1'), b: running('a:2') }, ['not-applied:pod:default/web-N:spec.containers.a.image']],
+  [
+    'another container',
+    { a: running('a:1'), b: running('a:1', 'b:1') },
+    ['image', 'name'].map(field => `note not-applied:pod:default/web-N:spec.containers.b.${field}`)
+  ],
+  ['a recovery', { a: pod('True', { image: 'good' }), b: broken, update: broken, undo: pod('True', { image: 'good' }) }, []],
+  ['a broken spec that is not applied', { a: pod('True', { image: 'good' }), b: broken }, []],
+  ['no recovery', { a: pod('True', { image: 'good' }), b: broken, update: broken }, ['unrecovered:pod:default/web-N:spec.image']],
+  [
+    'an error that stays in the status',
+    { b: status({ type: 'Failed', status: 'True' }), update: status({ type: 'Failed', status: 'True' }) },
+    ['unrecovered:widget:default/web:status.conditions.Failed.status']
+  ]
+]
+for (const [title, story, expected] of stories) t.strictSame(summary(story), expected, title)
+
+t.test('a spec that pauses the operator, or that it cannot read, is only undone', async t => {
+  const story = { a: data('1') }
+  t.strictSame(summary(story), ['left-behind:configmap:default/web'])
+  t.strictSame(summary(story, { isGuess: true }), [])
+  t.strictSame(summary(story, { isPausing: true }), [])
+})
+
+t.test('a crash is found in either run', async t => {
+  const crash: Work = ({ facts }) => facts.exits.push({ step: 'create', user: 'operator', code: 2, signal: null, output: 'panic: nil map' })
+  t.strictSame(summary({ b: crash }), ['crash:nil.map'])
+  t.strictSame(summary({ undo: ({ facts }) => Object.assign(facts, { log: 'panic: nil map' }) }), ['crash:nil.map'])
+  const stack = 'panic({0x1})\n\tpanic.go:8\nruntime.panicmem(...)\n\tpanic.go:2\nexample.com/web.(*Site).scale(0x0)\n\tsite.go:4'
+  const log = `Observed a panic ${JSON.stringify({ panic: 'nil map', stack: `goroutine 1\n${stack}` })}`
+  t.strictSame(summary({ undo: ({ facts }) => Object.assign(facts, { log }) }), ['crash:nil.map:web.*Site.scale'])
+})
+
+t.test('a value has no effect only if neither run shows one', async t => {
+  t.equal(verdictFor({}).hasNoEffect, true)
+  t.equal(verdictFor({ a: data('1'), b: data('2'), update: data('2'), undo: data('1') }).hasNoEffect, false)
+  t.equal(verdictFor({ update: script => script.exec('web-0', 'reload') }).hasNoEffect, false)
+})
+
+t.test('no text has the value of a Secret', async t => {
+  const secret = (value: string): Work => both(put('Secret web', { data: { key: btoa(value) } }), data(value))
+  const { symptoms } = verdictFor({ a: secret('first-secret'), b: secret('second-secret') })
+  t.equal(symptoms.length, 2)
+  t.notMatch(JSON.stringify(symptoms.map(({ title, line }) => [title, line])), /(first|second)-secret/)
+})
+
+t.test('only a real difference is worth the full patience', async t => {
+  const waits = (story: Story) => [false, true].map(hasWaited => !isOver(verdictFor(story), 'update', hasWaited))
+  t.strictSame(waits({}), [false, false])
+  t.strictSame(waits({ a: claims('1'), b: claims('2') }), [true, false])
+  t.strictSame(waits({ a: data('1'), b: data('2') }), [true, true])
+})
+
+t.test('a run with a fault is not blamed for being right where the reference is wrong', async t => {
+  const played = (work: Work): Script => {
+    const script = created('small', data('1'))
+    script.step('update')
+    script.user.put('Widget web', { spec: { size: 'large' } })
+    work(script)
+    return script
+  }
+  const wrong = learn([1, 2, 3].map(() => played(nothing).run())).reference
+  const verdict = verdictOf(
+    wrong,
+    { update: 'update', fresh: 'create' },
+    { fresh: [created('large', data('2')).run()], updated: wrong.runs[0] }
+  )
+  const knowing = { ...wrong, mistakes: new Map([['update', wrongDifferences(verdict)]]) }
+  const alarms = (by, value: string): number => alarmsOf(by, played(data(value)).run()).length
+  t.strictSame([alarms(wrong, '2'), alarms(knowing, '2'), alarms(knowing, '3')], [1, 0, 1])
+})

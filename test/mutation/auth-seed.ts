@@ -1,0 +1,7 @@
+// Auth seed: a run of the workload `auth`, for the zoo.
+
+import type { StorePlan } from '../../lib/workloads/index.js'
+import type { Finding } from './habitats.js'
+import { run } from './on-store.js'
+
+export const runSeed = (seed: number, plan: Partial<StorePlan>): Finding => run(seed, { workload: 'auth', options: { plan } })

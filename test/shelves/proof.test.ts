@@ -1,3 +1,0 @@
-import { shelf } from './shelf.js'
-
-await shelf(['proof/'], { without: ['proof/search/'] })

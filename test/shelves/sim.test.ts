@@ -1,3 +1,0 @@
-import { shelf } from './shelf.js'
-
-await shelf(['runtime/sim/', 'proof/search/'])

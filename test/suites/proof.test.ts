@@ -1,0 +1,3 @@
+import { shelf } from './shelf.js'
+
+await shelf(['checkers/', 'workloads/', 'chaos/', 'explore/'])

@@ -1,0 +1,130 @@
+// Plan: which actor runs in which thread, for few nodes and for many; and what is told while they start.
+
+import t from 'tap'
+import { heapLimitsOf, storeQuotaOf } from '../../lib/cluster/heaps.js'
+import { Readiness } from '../../lib/cluster/start/readiness.js'
+import type { Facts } from '../../lib/runtime/actor/index.js'
+import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../lib/topology/index.js'
+
+const planned = (shape: Partial<ClusterShape>, hasThreads = true) =>
+  plan({ ...defaultShape, ...shape }, { ...simulatedGround, ...(hasThreads && { hasThreads: true }) })
+
+t.test('which node shares its thread', async t => {
+  const threadOf = (shape: Partial<ClusterShape>, address: string, hasThreads = true): string | undefined =>
+    planned(shape, hasThreads)
+      .machines.flatMap(({ children }) => children)
+      .find(child => child.address === address)?.thread
+  const cases: [shape: Partial<ClusterShape>, address: string, thread: string][] = [
+    [{ nodes: 3 }, 'worker-3/kubelet', 'worker-3/kubelet'],
+    [{ nodes: 3 }, 'worker-1/kube-proxy', 'worker-1/kube-proxy'],
+    [{ nodes: 3, threads: 'one' }, 'worker-1/kubelet', 'worker-1/kubelet'],
+    [{ nodes: 20 }, 'worker-8/kubelet', 'worker-8/kubelet'],
+    [{ nodes: 20 }, 'worker-8/kube-proxy', 'worker-8/kube-proxy'],
+    [{ nodes: 1200, runtime: 'simulated' }, 'worker-8/kubelet', 'worker-8/kubelet'],
+    [{ nodes: 3, nodeThreads: 'one' }, 'worker-3/kubelet', 'root/nodes-1-3'],
+    [{ nodes: 3, nodeThreads: 'one' }, 'worker-1/kube-proxy', 'root/nodes-1-3'],
+    [{ nodes: 20, nodeThreads: 'one' }, 'worker-8/kubelet', 'root/nodes-1-8'],
+    [{ nodes: 20, nodeThreads: 'one' }, 'worker-9/kubelet', 'root/kubelet-9-20'],
+    [{ nodes: 20 }, 'worker-9/kubelet', 'root/kubelet-9-20'],
+    [{ nodes: 20 }, 'worker-20/kubelet', 'root/kubelet-9-20'],
+    [{ nodes: 20 }, 'worker-20/kube-proxy', 'root/kube-proxy-9-20'],
+    [{ nodes: 254 }, 'worker-201/kube-proxy', 'root/kube-proxy-109-208'],
+    [{ nodes: 20 }, 'worker-20/containers', 'worker-20/containers'],
+    [{ nodes: 100, runtime: 'simulated' }, 'worker-9/kubelet', 'root/kubelet-9-100'],
+    [{ nodes: 1200, runtime: 'simulated' }, 'worker-1008/kubelet', 'root/kubelet-9-1008'],
+    [{ nodes: 1200, runtime: 'simulated' }, 'worker-1009/kubelet', 'root/kubelet-1009-1200'],
+    [{ nodes: 254 }, 'worker-109/kubelet', 'root/kubelet-109-208']
+  ]
+  for (const [shape, address, thread] of cases) t.equal(threadOf(shape, address), thread, `${address} of ${shape.nodes}`)
+  t.equal(threadOf({ nodes: 20 }, 'worker-20/kubelet', false), 'worker-20/kubelet', 'in a simulated world threads cost nothing')
+})
+
+t.test('which thread gets more memory', async t => {
+  const large = { nodes: 101, runtime: 'simulated' }
+  const cases = [
+    [{}, 'apiserver', ['budgetBytes', 'youngBytes']],
+    [{}, 'store', ['budgetBytes']],
+    [{}, 'kubelet', ['budgetBytes']],
+    [{ nodes: 101 }, 'kubelet', ['budgetBytes']],
+    [{ threadMemoryBytes: 2 ** 29 }, 'containers', ['budgetBytes']],
+    [large, 'store', ['budgetBytes', 'youngBytes']],
+    [large, 'kubelet', ['budgetBytes', 'youngBytes']],
+    [large, 'containers', []]
+  ]
+  for (const [shape, actor, more] of cases)
+    t.strictSame(Object.keys(heapLimitsOf({ ...defaultShape, ...shape }, actor)), more, `${actor} of ${JSON.stringify(shape)}`)
+})
+
+t.test('the quota and the memory fit each other', async t => {
+  const [mib, gib] = [2 ** 20, 2 ** 30]
+  const cases: [shape: Partial<ClusterShape>, memoryGib: number, quotaMib: number, budgetMib: number][] = [
+    [{}, 16, 2048, 7424],
+    [{}, 8, 1433, 5271.5],
+    [{ stores: 1 }, 8, 2048, 7424],
+    [{}, 1, 64, 4096],
+    [{ storeQuotaBytes: 8 * gib }, 8, 8192, 28_928],
+    [{ threadMemoryBytes: gib }, 16, 219, 1024],
+    [{ threadMemoryBytes: gib, threads: 'one' }, 16, 109, 1024],
+    [{ threadMemoryBytes: 64 * gib }, 128, 2048, 65_536]
+  ]
+  for (const [given, memoryGib, ...expected] of cases) {
+    const shape = { ...defaultShape, ...given }
+    const storeQuotaBytes = storeQuotaOf(shape, memoryGib * gib)
+    const { budgetBytes = 0 } = heapLimitsOf({ ...shape, storeQuotaBytes }, 'store')
+    t.strictSame([storeQuotaBytes / mib, budgetBytes / mib], expected, `${JSON.stringify(given)} in ${memoryGib} GiB`)
+  }
+  const tooSmall = { ...defaultShape, storeQuotaBytes: gib, threadMemoryBytes: gib }
+  t.throws(() => storeQuotaOf(tooSmall, 16 * gib), /needs --thread-memory-bytes 4026531840 or more/)
+})
+
+t.test('what is told while a cluster starts', async t => {
+  const start = (nodes: number) => {
+    const facts = new Map<string, Facts>()
+    const readiness = new Readiness(
+      planned({ nodes, stores: 1, runtime: 'simulated' }),
+      address => facts.get(address),
+      () => ['control-0/store']
+    )
+    const show = (address: string, shown: Facts): readonly string[] => {
+      facts.set(address, shown)
+      readiness.changed(address)
+      return readiness.news()
+    }
+    const ready = (from: number, to: number): string[] =>
+      Array.from({ length: to - from + 1 }, (_, at) => show(`worker-${from + at}/kubelet`, { ready: true })).flat()
+    return { readiness, show, ready, facts }
+  }
+  const few = start(2)
+  t.strictSame(few.show('control-0/store', { role: 'leader' }), ['the store has a leader'])
+  t.strictSame(few.ready(1, 2), ['worker-1/kubelet is ready', 'worker-2/kubelet is ready'])
+  t.match(few.readiness.missing, 'not yet: control-0/apiserver is ready, not yet: the controller-manager leads')
+  few.show('control-0/apiserver', { ready: true })
+  few.show('control-0/controller-manager', { leader: true })
+  t.notOk(few.readiness.isWhole)
+  t.strictSame(few.show('control-0/scheduler', { leader: true }), ['the scheduler leads'])
+  t.ok(few.readiness.isWhole)
+  few.facts.delete('worker-1/kubelet')
+  t.notOk(few.readiness.isWhole, 'a node that died meanwhile is waited for again')
+
+  const many = start(1000)
+  t.strictSame(many.ready(1, 99), [])
+  t.strictSame(many.ready(100, 250), ['100 of 1000 nodes are ready', '200 of 1000 nodes are ready'])
+  t.match(many.readiness.missing, /not yet: worker-260\/kubelet is ready, and 740 more nodes$/)
+  t.equal(many.ready(251, 1000).at(-1), '1000 of 1000 nodes are ready')
+})
+
+t.test('a start makes progress while a large store is loaded', async t => {
+  let loadedBytes = 0
+  const readiness = new Readiness(
+    planned({ stores: 1 }),
+    () => ({ loadedBytes }),
+    () => ['control-0/store']
+  )
+  for (const address of ['control-0/store', 'control-0/apiserver']) {
+    const progress = [0, 1, 2, 2, 1, 2, 3].map(bytes => {
+      loadedBytes = bytes
+      return readiness.changed(address)
+    })
+    t.strictSame(progress, [false, true, true, false, false, false, true], address)
+  }
+})

@@ -1,0 +1,72 @@
+// Tests the verdict on a run, given only its events.
+
+import t from 'tap'
+import { Judge, type RunEvent } from '../../lib/user-actors/index.js'
+import { door, loaded } from './systems.js'
+
+const systemOf = (fields: string) =>
+  loaded(`${door} const idle = start({ init() {}, on: {} })
+    export default defineSystem({ machines: { a: { x: idle }, b: { x: idle } }, settleMs: 1, ${fields} })`)
+
+const shown = (atUs: number, address: string, facts = {}): RunEvent => ({ what: 'shown', atUs, address, facts })
+const down = (atUs: number, address: string, reason = 'killed'): RunEvent => ({ what: 'down', atUs, address, reason })
+const healed: RunEvent = { what: 'healed', atUs: 1000 }
+const operation = (
+  fromUs: number,
+  atUs: number,
+  kind: 'read' | 'write',
+  value: string,
+  outcome: 'ok' | 'failed' | 'unknown' = 'ok'
+): RunEvent[] => {
+  const name = { address: 'a/x', id: `${kind} ${fromUs}`, value }
+  return [
+    { what: 'invoked', atUs: fromUs, kind, key: 'k', ...name },
+    { what: 'returned', atUs, outcome, ...name }
+  ]
+}
+
+/** The moment of the failure, or what else it comes to. */
+type Row = readonly [name: string, events: readonly RunEvent[], verdict: number | 'passes' | 'unknown']
+
+const table = (name: string, fields: string, rows: readonly Row[]) =>
+  t.test(name, async t => {
+    const system = await systemOf(fields)
+    for (const [name, events, expected] of rows) {
+      const judge = new Judge(system)
+      for (const event of events.toSorted((a, b) => a.atUs - b.atUs)) judge.hear(event)
+      const { failure, unknown } = judge.verdict(2000)
+      t.equal(failure?.atUs ?? (unknown === undefined ? 'passes' : 'unknown'), expected, name)
+    }
+  })
+
+const leads = { leads: true }
+table('always', 'always: { one: facts => Object.values(facts).filter(one => one.leads).length < 2 }', [
+  ['two for a moment', [shown(3, 'a/x'), shown(1, 'a/x', leads), shown(2, 'b/x', leads)], 2],
+  ['facts go with their actor', [shown(1, 'a/x', leads), down(2, 'a/x'), shown(3, 'b/x', leads)], 'passes'],
+  ['a broken rule', [shown(1, 'a/x', leads), down(2, 'a/x', 'failed: it threw')], 2],
+  ['nobody shows anything', [shown(1, 'a/x')], 'unknown']
+])
+
+const [busy, done] = [{ isBusy: true }, { isBusy: false }]
+const begun = [shown(1, 'a/x', busy), shown(1, 'b/x'), healed]
+table('eventually', `eventually: { done: facts => !facts['a/x'].isBusy }`, [
+  ['never', begun, 2000],
+  ['in the second half', [...begun, shown(1600, 'a/x', done), shown(1700, 'a/x', busy)], 'passes'],
+  ['in the first half only', [...begun, shown(1100, 'a/x', done), shown(1200, 'a/x', busy)], 2000],
+  ['from early on', [...begun, shown(1100, 'a/x', done)], 'passes'],
+  ['only since it is down', [...begun, down(1100, 'a/x')], 2000],
+  ['another fault came', [...begun, { what: 'struck', atUs: 1100 }], 'unknown']
+])
+
+table('operations', '', [
+  ['none', [], 'unknown'],
+  ['a stale read', [...operation(1, 2, 'write', '1'), ...operation(3, 4, 'read', 'null')], 4],
+  ['a stale read, begun in the turn that ended the write', [...operation(1, 2, 'write', '1'), ...operation(2, 4, 'read', 'null')], 4],
+  ['a read beside the write', [...operation(1, 3, 'write', '1'), ...operation(2, 4, 'read', 'null')], 'passes'],
+  [
+    'a write in doubt comes late',
+    [...operation(1, 2, 'write', '1', 'unknown'), ...operation(3, 4, 'read', 'null'), ...operation(5, 6, 'read', '1')],
+    'passes'
+  ],
+  ['a write that was refused is read', [...operation(1, 2, 'write', '1', 'failed'), ...operation(3, 4, 'read', '1')], 4]
+])

@@ -1,0 +1,46 @@
+// Tests a user's system under faults: saved state survives, shrinking only removes faults, and a link reproduces the run.
+
+import t from 'tap'
+import { supervisorOf } from '../../actors/supervisor.js'
+import { isFault } from '../../lib/dashboard/actions/index.js'
+import { linkText, type PlaygroundLink, readLink } from '../../lib/dashboard/playground/index.js'
+import { SimulatedCluster } from '../../lib/faults/sim/index.js'
+import { castOf, faultNames, scheduleOf } from '../../lib/user-actors/index.js'
+import { loaded, register, runOf } from './systems.js'
+
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
+const crashes = ['kill', 'fail-disk', 'fill-disk', 'slow-disk']
+
+t.test('what was saved survives, over several segments; what was not is found missing', async t => {
+  const failing = async (saves: boolean): Promise<number[]> => {
+    const system = await loaded(register({ saves, faults: crashes, padding: 20_000 }))
+    return seeds(12).filter(seed => runOf(system, seed).verdict.failure !== undefined)
+  }
+  t.strictSame(await failing(true), [])
+  t.not((await failing(false)).length, 0)
+})
+
+t.test('a shorter run, or one with fewer strikes, has the others as they were', async t => {
+  const system = await loaded(register({ saves: true, faults: faultNames }))
+  for (const seed of seeds(5)) {
+    const all = scheduleOf(system, seed, { forMs: 20_000 })
+    t.strictSame(scheduleOf(system, seed, { forMs: 10_000, strikes: [1, 3] }).slice(0, -1), [all[0], all[2]])
+  }
+})
+
+t.test('every fault is done, and its link gives the same run to an onlooker', async t => {
+  const system = await loaded(register({ saves: true, faults: faultNames }))
+  for (const action of faultNames) {
+    const { strikes, endUs, traceHash } = runOf(system, 2, { faults: [action] })
+    t.equal(strikes[0].deed.action, action)
+    const { seed, deeds } = readLink(linkText({ seed: 2, deeds: strikes })) as PlaygroundLink
+    const cluster = new SimulatedCluster({ cast: castOf(system, supervisorOf, () => {}), seed, onlooker: { record() {} } })
+    for (const planned of deeds) {
+      if ('atUs' in planned) cluster.world.run(planned.atUs / 1000)
+      if (isFault(planned.deed)) cluster.inject(planned.deed)
+    }
+    cluster.world.run(endUs / 1000)
+    t.equal(cluster.world.trace.hash, traceHash, action)
+    t.match(cluster.inject({ action: 'shutdown', targets: ['a'] }).value, { ok: false, text: /^shutdown needs Kubernetes/ })
+  }
+})

@@ -1,0 +1,363 @@
+// Tests the whole-cluster checks on small histories, with and without a violation.
+
+import t from 'tap'
+import type { ClusterHistory } from '../../lib/workloads/cluster/history.js'
+import { asMany, checkHistory, keepOwned, keepReplicas, owned } from '../../lib/workloads/cluster/invariants/index.js'
+import { checkQuotas, type LawState, lawsMissing, withinQuota } from '../../lib/workloads/cluster/laws.js'
+
+/** A replica set asks for so many pods; or a pod of the replica set of that uid comes to live, is over, or is gone. */
+type Step = readonly [what: 'asks', uid: string, replicas: number] | readonly [what: 'lives' | 'ends' | 'gone', uid: string, pod: string]
+
+function historyOf(steps: readonly Step[]): Pick<ClusterHistory, 'objects'> {
+  const changes = steps.map((step, at) => {
+    const [what, uid, of] = step
+    const namespace = 'default'
+    const revision = at + 1
+    if (what === 'asks')
+      return { key: 'replicasets/default/web', revision, state: { metadata: { name: 'web', namespace, uid }, spec: { replicas: of } } }
+    const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid, controller: true }]
+    const state = {
+      metadata: { name: of, namespace, ownerReferences },
+      spec: {},
+      status: { phase: what === 'ends' ? 'Failed' : 'Running' }
+    }
+    return { key: `pods/default/${of}`, revision, state: what === 'gone' ? undefined : state }
+  })
+  const objects = (resource: string) => changes.filter(({ key }) => key.startsWith(`${resource}/`))
+  return { objects } as unknown as Pick<ClusterHistory, 'objects'>
+}
+
+interface Case {
+  readonly name: string
+  readonly steps: readonly Step[]
+  readonly until?: number
+  readonly inDoubt?: number
+  readonly broken: boolean
+}
+
+const two: readonly Step[] = [
+  ['asks', 'r', 2],
+  ['lives', 'r', 'a'],
+  ['lives', 'r', 'b']
+]
+const three: readonly Step[] = [...two, ['lives', 'r', 'c']]
+
+const facts = { firstLifeOf: () => Number.POSITIVE_INFINITY, inDoubt: new Map<string, number>() }
+
+const cases: readonly Case[] = [
+  { name: 'as many as asked for', steps: two, broken: false },
+  { name: 'one more', steps: three, broken: true },
+  { name: 'one more, and a creation in doubt', steps: three, inDoubt: 1, broken: false },
+  { name: 'one more, in the second life of the controller', steps: three, until: 3, broken: false },
+  { name: 'one in the place of one that is gone', steps: [...two, ['gone', 'r', 'a'], ['lives', 'r', 'c']], broken: false },
+  { name: 'one in the place of one that is over', steps: [...two, ['ends', 'r', 'a'], ['lives', 'r', 'c']], broken: false },
+  { name: 'what was asked for before is still on its way', steps: [['asks', 'r', 3], ...three], broken: false },
+  { name: 'a pod of a namesake may be taken for an own one', steps: [['asks', 'old', 1], ['lives', 'old', 'z'], ...three], broken: false }
+]
+
+t.test('a replica set never has more pods than were asked for', async t => {
+  for (const { name, steps, until = Number.POSITIVE_INFINITY, inDoubt, broken } of cases) {
+    const facts = { firstLifeOf: () => until, inDoubt: new Map(inDoubt === undefined ? [] : [['default/web', inDoubt]]) }
+    const violations = keepReplicas(historyOf(steps), facts)
+    t.strictSame(
+      violations.map(({ guarantee }) => guarantee),
+      broken ? [asMany] : [],
+      name
+    )
+  }
+})
+
+t.test('nothing is deleted whose owner lives', async t => {
+  const right = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'o' }
+  const dying = { deletionTimestamp: 'now', finalizers: ['foregroundDeletion'] }
+  const table: [string, owner: object | undefined, reference: object, broken: boolean, namespace?: string | undefined][] = [
+    ['it lives', {}, {}, true],
+    ['it is gone', undefined, {}, false],
+    ['it is deleted with its dependents', dying, {}, false],
+    ['another life of it', { uid: 'p' }, {}, false],
+    ['another name', {}, { name: 'nobody' }, false],
+    ['in another namespace', {}, {}, false, 'other'],
+    ['nobody can say', undefined, { kind: 'Nothing' }, true],
+    ['no namespace has such an owner', undefined, {}, true, undefined]
+  ]
+  for (const [name, owner, reference, broken, ...namespaces] of table) {
+    const namespace = namespaces.length === 0 ? 'default' : namespaces[0]
+    const key = namespace === undefined ? 'namespaces/child' : `secrets/${namespace}/child`
+    const child = {
+      metadata: {
+        name: 'child',
+        namespace,
+        ownerReferences: [
+          { ...right, uid: 'gone' },
+          { ...right, ...reference }
+        ]
+      }
+    }
+    const changes = [
+      { key: 'configmaps/default/owner', revision: 1, state: { metadata: { name: 'owner', namespace: 'default', uid: 'o' } } },
+      { key, revision: 2, state: child },
+      { key: 'configmaps/default/owner', revision: 3, state: owner && { metadata: { uid: 'o', ...owner } } },
+      { key, revision: 4, state: undefined },
+      { key: 'configmaps/default/owner', revision: 5, state: undefined }
+    ]
+    const objects = (resource: string) => changes.filter(one => one.key.startsWith(`${resource}/`))
+    const violations = keepOwned({ objects } as unknown as Pick<ClusterHistory, 'objects'>, facts)
+    t.strictSame(
+      violations.map(({ guarantee }) => guarantee),
+      broken ? [owned] : [],
+      name
+    )
+  }
+})
+
+t.test('what a quota counts is never created beyond what it allows', async t => {
+  const secret = (name: string) => ({ key: `secrets/default/${name}`, state: { metadata: { name } } })
+  const quota = (used: number) => ({
+    key: 'resourcequotas/default/few',
+    state: { status: { hard: { 'count/secrets': '2' }, used: { 'count/secrets': String(used) } } }
+  })
+  const table: [name: string, at: number, used: number, broken: boolean][] = [
+    ['the last that it allows', 3, 2, false],
+    ['one too many', 3, 3, true],
+    ['one too many was there before', 4, 3, false]
+  ]
+  for (const [name, revision, used, broken] of table) {
+    const changes = [
+      { revision: 3, ...secret('a') },
+      { revision, ...quota(used) }
+    ]
+    const objects = (resource: string) => changes.filter(({ key }) => key.startsWith(`${resource}/`))
+    const found = checkQuotas({ objects } as unknown as Pick<ClusterHistory, 'objects'>)
+    t.strictSame(
+      found.map(({ guarantee }) => guarantee),
+      broken ? [withinQuota] : [],
+      name
+    )
+  }
+})
+
+t.test('what is missing of what users made to rule others', async t => {
+  const definition = { metadata: { name: 'gears0.chaos.kabuki.dev' }, status: { conditions: [{ type: 'Established', status: 'True' }] } }
+  const kind = { definition: definition.metadata.name, isServed: true, stored: 1 }
+  const counted = (count: number) => ({ 'count/secrets': String(count) })
+  const quota = { metadata: { name: 'few' }, spec: { hard: counted(5) }, status: { hard: counted(5), used: counted(1) } }
+  const rules = [{ apiGroups: ['chaos.kabuki.dev'], resources: ['gears1'] }]
+  const role = { metadata: { name: 'user-0', labels: { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' } }, rules }
+  const view = { metadata: { name: 'view' }, rules }
+  const right = { definitions: [definition], quotas: [quota], roles: [role, view], secrets: 1, kinds: [kind] } as unknown as LawState
+  const table: [change: object, missing: RegExp | undefined][] = [
+    [{}, undefined],
+    [{ definitions: [{ ...definition, status: {} }] }, /is not established/],
+    [{ kinds: [{ ...kind, isServed: false }] }, /are not served/],
+    [{ definitions: [], kinds: [{ ...kind, isServed: false }] }, /1 objects of .* exist without it/],
+    [{ definitions: [], kinds: [{ ...kind, stored: 0 }] }, /are served without it/],
+    [{ secrets: 2 }, /counts 1 secrets of 2/],
+    [{ quotas: [{ ...quota, spec: { hard: counted(6) } }] }, /is not observed/],
+    [{ roles: [role, { ...view, rules: [] }] }, /role view has gathered "" of "gears1"/],
+    [{ roles: [view] }, /role view has gathered "gears1" of ""/]
+  ]
+  for (const [change, missing] of table) {
+    const found = lawsMissing({ ...right, ...change })
+    if (missing === undefined) t.strictSame(found, [])
+    else t.match(found, [missing])
+    t.ok(found.length <= 1, found.join('; '))
+  }
+})
+
+type Change = readonly [key: string, state: object | undefined]
+
+/** One change after the other; what is not said of an object is its name and a uid. */
+function storyOf(changes: readonly Change[]): Pick<ClusterHistory, 'objects'> {
+  const all = changes.map(([key, state], at) => {
+    const [, namespace = '', name = namespace] = key.split('/')
+    const { metadata = {}, ...rest } = (state ?? {}) as { metadata?: object }
+    const object = { spec: {}, ...rest, metadata: { name, namespace, uid: name, ...metadata } }
+    return { key, revision: at + 1, state: state === undefined ? undefined : object }
+  })
+  return { objects: (resource: string) => all.filter(({ key }) => key.startsWith(`${resource}/`)) } as unknown as Pick<
+    ClusterHistory,
+    'objects'
+  >
+}
+
+const owner = (kind: string, uid = 'o') => ({ ownerReferences: [{ apiVersion: 'apps/v1', kind, name: 'web', uid, controller: true }] })
+const bound = { metadata: owner('StatefulSet'), spec: { nodeName: 'n' } }
+const runs = { containerStatuses: [{ name: 'c', state: { running: {} } }] }
+const ended = { containerStatuses: [{ name: 'c', state: { terminated: {} } }] }
+const onNode = (nodeName: string) => ({
+  metadata: owner('DaemonSet'),
+  spec: {
+    affinity: {
+      nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchFields: [{ values: [nodeName] }] }] } }
+    }
+  }
+})
+const over = (seconds: number, deletionTimestamp?: string) => ({
+  metadata: { deletionTimestamp },
+  spec: { ttlSecondsAfterFinished: seconds },
+  status: { succeeded: 0, conditions: [{ type: 'Failed', status: 'True', lastTransitionTime: '2026-01-01T00:00:10Z' }] }
+})
+const healthy = { metadata: { labels: { app: 'web' } }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
+const going = { ...healthy, metadata: { ...healthy.metadata, deletionTimestamp: '2026-01-01T00:00:01Z' } }
+const budget = (disruptionsAllowed: number, disrupted?: string) => ({
+  spec: { minAvailable: 1, selector: { matchLabels: { app: 'web' } } },
+  status: { disruptionsAllowed, disruptedPods: disrupted === undefined ? {} : { [disrupted]: '2026-01-01T00:00:01Z' } }
+})
+const twoHealthy: readonly Change[] = [
+  ['pods/default/a', healthy],
+  ['pods/default/b', healthy],
+  ['poddisruptionbudgets/default/k', budget(1)]
+]
+const evicted: readonly Change[] = [...twoHealthy, ['poddisruptionbudgets/default/k', budget(0, 'a')], ['pods/default/a', going]]
+const volumeOf = (uid: string) => ({ spec: { claimRef: { uid } }, status: { phase: 'Bound' } })
+const claimOf = (volumeName: string) => ({ spec: { volumeName } })
+
+const stories: readonly [name: string, changes: readonly Change[], broken: RegExp | undefined][] = [
+  [
+    'a pod is bound',
+    [
+      ['pods/default/a', {}],
+      ['pods/default/a', bound]
+    ],
+    undefined
+  ],
+  [
+    'and bound elsewhere',
+    [
+      ['pods/default/a', bound],
+      ['pods/default/a', { ...bound, spec: { nodeName: 'm' } }]
+    ],
+    /bound to one node/
+  ],
+  [
+    'its containers end',
+    [
+      ['minions/n', {}],
+      ['pods/default/a', { ...bound, status: ended }],
+      ['pods/default/a', undefined]
+    ],
+    undefined
+  ],
+  [
+    'it is gone while it runs',
+    [
+      ['minions/n', {}],
+      ['pods/default/a', { ...bound, status: runs }],
+      ['pods/default/a', undefined]
+    ],
+    /containers have ended/
+  ],
+  [
+    'with its node',
+    [
+      ['minions/n', {}],
+      ['pods/default/a', { ...bound, status: runs }],
+      ['minions/n', undefined],
+      ['pods/default/a', undefined]
+    ],
+    undefined
+  ],
+  [
+    'a daemon on each node',
+    [
+      ['daemonsets/default/web', { metadata: { uid: 'o' } }],
+      ['pods/default/a', onNode('n')],
+      ['pods/default/b', onNode('m')]
+    ],
+    undefined
+  ],
+  [
+    'two on one',
+    [
+      ['daemonsets/default/web', { metadata: { uid: 'o' } }],
+      ['pods/default/a', onNode('n')],
+      ['pods/default/b', onNode('n')]
+    ],
+    /two pods on a node/
+  ],
+  [
+    'a job is deleted when its time is over',
+    [
+      ['jobs/default/j', over(5)],
+      ['jobs/default/j', over(5, '2026-01-01T00:00:15Z')]
+    ],
+    undefined
+  ],
+  [
+    'and before',
+    [
+      ['jobs/default/j', over(5)],
+      ['jobs/default/j', over(5, '2026-01-01T00:00:14Z')]
+    ],
+    /stays for as long/
+  ],
+  ['an eviction is charged', evicted, undefined],
+  ['twice for one', [...twoHealthy, ['poddisruptionbudgets/default/k', budget(1, 'a')]], /as many healthy pods/],
+  ['what was evicted is forgotten', [...evicted, ['poddisruptionbudgets/default/k', budget(1)]], /as many healthy pods/],
+  ['and there is another', [...evicted, ['pods/default/c', healthy], ['poddisruptionbudgets/default/k', budget(1)]], undefined],
+  [
+    'a volume of one claim',
+    [
+      ['persistentvolumes/v', volumeOf('c')],
+      ['persistentvolumeclaims/default/c', claimOf('v')]
+    ],
+    undefined
+  ],
+  [
+    'and of another',
+    [
+      ['persistentvolumes/v', volumeOf('c')],
+      ['persistentvolumes/v', volumeOf('d')]
+    ],
+    /one volume/
+  ],
+  [
+    'two claims have it',
+    [
+      ['persistentvolumeclaims/default/c', claimOf('v')],
+      ['persistentvolumeclaims/default/d', claimOf('v')]
+    ],
+    /one volume/
+  ],
+  [
+    'one after the other',
+    [
+      ['persistentvolumeclaims/default/c', claimOf('v')],
+      ['persistentvolumeclaims/default/c', undefined],
+      ['persistentvolumeclaims/default/d', claimOf('v')]
+    ],
+    undefined
+  ],
+  [
+    'services with addresses',
+    [
+      ['services/default/a', { spec: { clusterIPs: ['1'] } }],
+      ['services/default/b', { spec: { clusterIPs: ['2'] } }]
+    ],
+    undefined
+  ],
+  [
+    'with the same',
+    [
+      ['services/default/a', { spec: { clusterIPs: ['1'] } }],
+      ['services/default/b', { spec: { clusterIPs: ['1'] } }]
+    ],
+    /same address/
+  ],
+  [
+    'headless ones',
+    [
+      ['services/default/a', { spec: { clusterIPs: ['None'] } }],
+      ['services/default/b', { spec: { clusterIPs: ['None'] } }]
+    ],
+    undefined
+  ]
+]
+
+t.test('what no history of a cluster may show', async t => {
+  for (const [name, changes, broken] of stories) {
+    const found = checkHistory(storyOf(changes), facts).map(({ guarantee }) => guarantee)
+    if (broken === undefined) t.strictSame(found, [], name)
+    else t.match(found, [broken], name)
+  }
+})

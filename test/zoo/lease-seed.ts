@@ -1,7 +1,0 @@
-// Lease seed: a run of the workload `lease`, for the zoo.
-
-import type { StorePlan } from '../../lib/proof/workloads/index.js'
-import type { Finding } from './habitats.js'
-import { run } from './on-store.js'
-
-export const runSeed = (seed: number, plan: Partial<StorePlan>): Finding => run(seed, { workload: 'lease', options: { plan } })
